@@ -13,6 +13,7 @@
 mod answers;
 mod backoff;
 pub mod cloudevents;
+mod end_reason;
 mod event;
 mod event_type;
 #[cfg(test)]
@@ -40,6 +41,7 @@ mod value;
 
 pub use answers::{Answer, Answers};
 pub use backoff::Backoff;
+pub use end_reason::EndReason;
 #[doc(hidden)]
 pub use event::check_header;
 pub use event::{

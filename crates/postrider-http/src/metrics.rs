@@ -2,9 +2,10 @@
 //!
 //! Returns 503 if the database is unreachable, which is itself worth alerting on. Invariants: every
 //! metric is documented in `docs/operating/telemetry.md`; label values come from small sets: parts,
-//! causes, backlog limits, and at most [`SUBSCRIPTIONS_MAX`] subscriptions and [`DATABASES_MAX`]
-//! databases.
+//! causes, reasons, backlog limits, at most [`SUBSCRIPTIONS_MAX`] subscriptions and as many queues,
+//! and [`DATABASES_MAX`] databases.
 
+use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 use std::sync::atomic::AtomicU64;
 
@@ -13,10 +14,10 @@ use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 use postrider::admin::{
-    BacklogLimit, BacklogState, DatabaseStatus, FleetOverview, Overview, ProcessState,
-    SubscriptionInfo,
+    BacklogLimit, BacklogState, Count, DatabaseStatus, DueJobs, FleetOverview, Overview,
+    ProcessState, SubscriptionInfo,
 };
-use postrider::{ATTEMPT_BUCKETS_MS, Counts, Part};
+use postrider::{ATTEMPT_BUCKETS_MS, Counts, EndReason, Part};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::encoding::{DescriptorEncoder, NoLabelSet};
@@ -96,6 +97,16 @@ fn process(web: &Web, registry: &mut Registry) {
     }
     registry.register("attempts", "Attempts that ended in this process", attempts);
 
+    let reasons = Family::<Label, Counter>::default();
+    for reason in EndReason::ALL
+        .iter()
+        .filter(|reason| counts.ended_because(**reason) > 0 || reason.is_failure())
+    {
+        let label = [("reason", reason.as_str().to_owned())];
+        reasons.get_or_create(&label).inc_by(counts.ended_because(*reason));
+    }
+    registry.register("attempt_ends", "Attempts that did not complete, by reason", reasons);
+
     let duplicates = Counter::<u64>::default();
     duplicates.inc_by(counts.duplicates);
     let help = "Events that a broker already had because an earlier acknowledgement was lost";
@@ -134,6 +145,8 @@ async fn instance(admin: &RedactedAdmin, registry: &mut Registry) -> Result<(), 
     registry.register("alerts", "Active alerts, by cause", alerts);
 
     waiting_jobs(admin.subscriptions().await?, registry);
+    due_jobs(admin.due_jobs().await?, registry);
+    ended_jobs(&admin.reason_counts().await?, registry);
     Ok(())
 }
 
@@ -177,6 +190,35 @@ fn waiting_jobs(subscriptions: Vec<SubscriptionInfo>, registry: &mut Registry) {
         "How long the oldest job has been due",
         oldest,
     );
+}
+
+/// Registers the due jobs that workers can run, for each queue.
+fn due_jobs(subscriptions: Vec<DueJobs>, registry: &mut Registry) {
+    let mut by_queue = BTreeMap::<String, Vec<Count>>::new();
+    for due in subscriptions {
+        by_queue.entry(due.queue).or_default().extend(due.is_for_workers.then_some(due.jobs));
+    }
+
+    let gauges = Gauges::default();
+    for (queue, counts) in by_queue.into_iter().take(SUBSCRIPTIONS_MAX) {
+        let jobs: Count = counts.into_iter().sum();
+        gauges.get_or_create(&[("queue", queue)]).set(jobs.at_least as f64);
+    }
+    registry.register(
+        "jobs_due_for_workers",
+        "Due jobs that workers can run, up to 10,000",
+        gauges,
+    );
+}
+
+/// Registers why the newest discarded and cancelled jobs have ended.
+fn ended_jobs(counts: &HashMap<EndReason, i64>, registry: &mut Registry) {
+    let gauges = Gauges::default();
+    for (reason, jobs) in counts {
+        gauges.get_or_create(&[("reason", reason.as_str().to_owned())]).set(*jobs as f64);
+    }
+    let help = "The newest 10,000 discarded and cancelled jobs, by reason";
+    registry.register("jobs_ended", help, gauges);
 }
 
 /// Registers the backlogs that have a limit, labelled with their tenant or type.

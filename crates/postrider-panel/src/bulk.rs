@@ -119,12 +119,12 @@ pub(super) fn action_links(params: &Params) -> Markup {
 
 /// Returns the URL that previews an action on a whole list, if the action is available for it.
 pub(super) fn preview_url(params: &Params, action: Action) -> Option<String> {
-    // Bulk actions cannot filter by queue, subject, arguments, time, waits or children, so they
-    // would affect more jobs than such a list shows.
+    // Bulk actions cannot filter by queue, subject, arguments, time, reason, waits or children, so
+    // they would affect more jobs than such a list shows.
     if !params.queue.is_empty() || params.reads_payloads() || params.has_times() {
         return None;
     }
-    if params.no_children {
+    if params.no_children || !params.reason.is_empty() {
         return None;
     }
     let state = params.listed().ok().filter(|listed| !listed.only_waiting)?.state?;

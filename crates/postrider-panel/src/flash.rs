@@ -47,6 +47,7 @@ const MESSAGES: &[(&str, &str)] = &[
     ("limited", "The limit was set. Workers apply it within a few seconds."),
     ("unlimited", "The limit was removed. Each worker still keeps its own."),
     ("released", "The key was released."),
+    ("skipped-late", "The key was released, but its job had started again and may complete."),
     ("enabled", "The endpoint was enabled. Missed events are not resent automatically."),
     ("disabled", "The endpoint was disabled, and its waiting deliveries were discarded."),
     ("changed", "The endpoint was updated. Waiting deliveries use the new settings."),

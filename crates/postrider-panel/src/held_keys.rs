@@ -107,6 +107,8 @@ fn actions(frame: &Frame, key: &HeldKey) -> Markup {
     }
 
     let has_failed = matches!(key.held, Held::Blocked | Held::Parked) || key.job_id.is_some();
+    // The event of a failing key is sound, and would arrive once its destination takes it.
+    let skip = if key.held == Held::Failing { "Drop the event" } else { "Skip" };
     let button = |word: &str, text: &str| {
         html! {
             form .plain method="post" action="/keys/release" {
@@ -121,7 +123,7 @@ fn actions(frame: &Frame, key: &HeldKey) -> Markup {
 
     html! {
         (button("retry", if has_failed { "Retry" } else { "Release" }))
-        @if has_failed { (button("skip", "Skip")) }
+        @if has_failed { (button("skip", skip)) }
     }
 }
 
@@ -153,6 +155,9 @@ pub(super) async fn release(
         ReleaseMode::Retry => Release::Retry,
         ReleaseMode::Skip => Release::Skip,
     };
-    caller.redacted().release_key(KeyRef { subscription, tenant, key }, release).await?;
-    Ok(flash::redirect("/keys", "released"))
+    let admin = caller.redacted();
+    let released = admin.release_key(KeyRef { subscription, tenant, key }, release).await?;
+
+    let is_late = release == Release::Skip && admin.release_warning(&released).await?.is_some();
+    Ok(flash::redirect("/keys", if is_late { "skipped-late" } else { "released" }))
 }

@@ -12,13 +12,13 @@ use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, NearMiss, Waiting};
 use postrider::webhook::DELIVERY;
-use postrider::{LogEntry, Priority};
+use postrider::{EndReason, LogEntry, Priority};
 use postrider_http::{As, Operator, Path, Problem, ShownJob, Viewer};
 
 use super::event::{json, payload};
 use super::frame::{Frame, Section};
 use super::jobs::{badge, preview, when};
-use super::parts::{ButtonStyle, Table, address, button, facts, state, time_or_none};
+use super::parts::{ButtonStyle, Table, address, button, facts, state, state_as, time_or_none};
 use super::query::PageQuery;
 use super::{FlashQuery, display, flash, subscriptions};
 
@@ -60,7 +60,7 @@ fn view(
     entries: &[LogEntry],
     url: Option<&str>,
 ) -> Markup {
-    let ShownJob { detail: job, steps: stored, .. } = shown;
+    let ShownJob { detail: job, steps: stored, context } = shown;
     let of = &job.summary;
     html! {
         div .top {
@@ -73,7 +73,7 @@ fn view(
                 }
             }
             h1 { (of.subscription) " " span .soft { "job\u{a0}" (frame.id(of.id)) } }
-            span #state data-live { (badge(of, waiting)) " " span .soft {
+            span #state data-live { (badge(of, waiting, context.reason)) " " span .soft {
                 (when(of, waiting, frame.now)) } }
             @if frame.may_act { (actions(frame, shown, waiting)) }
         }
@@ -82,6 +82,7 @@ fn view(
             p .lead { (preview::view(of, job.arguments.as_ref().map(|json| json.get()))) }
         }
         div #why {
+            section #reason data-live { (banners::reason(shown)) }
             section #error data-live { (banners::error(shown)) }
             section #waiting data-live { @if let Some(waiting) = waiting {
                 (banners::wait(frame, job, waiting)) } }
@@ -90,7 +91,7 @@ fn view(
             section #discard data-live { (banners::end_events(shown)) }
         }
         section #progress data-live { (steps::progress(frame, stored)) }
-        section #steps data-live { (steps::timeline(frame, of, &stored.steps, can_retry(job))) }
+        section #steps data-live { (steps::timeline(frame, of, &stored.steps, can_retry(shown))) }
         section #log data-live { (log::section(of.id, entries)) }
         section #attempts data-live { (attempts(frame, shown)) }
         div .two {
@@ -101,10 +102,12 @@ fn view(
     }
 }
 
-/// Returns whether a retry can succeed. A job cannot run without its subscription and its event.
-fn can_retry(job: &JobDetail) -> bool {
+/// Returns whether to offer a retry. A job cannot run without its subscription and its event, and
+/// some are meant not to.
+fn can_retry(ShownJob { detail: job, context, .. }: &ShownJob) -> bool {
     let of = &job.summary;
     !matches!(of.state, JobView::Running | JobView::Completed)
+        && !context.reason.is_some_and(EndReason::rules_out_retry)
         && !of.subscription_deleted
         && (of.event_seq.is_none() || job.event.is_some())
 }
@@ -126,7 +129,7 @@ fn actions(frame: &Frame, shown: &ShownJob, waiting: Option<&Waiting>) -> Markup
 
     html! {
         div .acts {
-            @if let Some(text) = retry.filter(|_| can_retry(job)) {
+            @if let Some(text) = retry.filter(|_| can_retry(shown)) {
                 @if shown.steps.discard_event_id.or(shown.steps.cancel_event_id).is_some() {
                     a .button href=(action("retry")) { (text) "…" }
                 } @else {
@@ -155,7 +158,7 @@ fn attempt_error<'a>(error: &'a str, shown: &mut Vec<&'a str>) -> Markup {
     html! { details { summary { (line) } pre tabindex="0" { (stack) } } }
 }
 
-fn attempts(frame: &Frame, ShownJob { detail: job, steps, .. }: &ShownJob) -> Markup {
+fn attempts(frame: &Frame, ShownJob { detail: job, steps, context }: &ShownJob) -> Markup {
     let mut table = Table::new(&["Attempt", "Outcome", "Error", "Started", "Duration", "Worker"]);
     let mut shown = Vec::from_iter(job.summary.unresolved_error());
     for attempt in job.attempts.iter().rev().take(ATTEMPTS_SHOWN) {
@@ -164,7 +167,10 @@ fn attempts(frame: &Frame, ShownJob { detail: job, steps, .. }: &ShownJob) -> Ma
         table.row([
             html! { (attempt.attempt) @if let Some(step) = step {
             span .soft { " in\u{a0}" (display::truncate(&step.name, 40)) } } },
-            state(if wait.is_some() { "suspended" } else { &attempt.outcome }),
+            outcome(
+                if wait.is_some() { "suspended" } else { &attempt.outcome },
+                context.reason_of(attempt),
+            ),
             html! { @if let Some(error) = &attempt.error {
             (attempt_error(error, &mut shown)) } },
             time_or_none(attempt.started_at, frame.now),
@@ -183,6 +189,15 @@ fn attempts(frame: &Frame, ShownJob { detail: job, steps, .. }: &ShownJob) -> Ma
         }
         @if table.is_empty() { div .paper .pad .soft { "No attempts yet." } }
         @else { div .paper .rows .runs { (table.render("Attempts, newest first")) } }
+    }
+}
+
+/// Renders an attempt's outcome, with its reason if that says more.
+fn outcome(word: &str, reason: Option<EndReason>) -> Markup {
+    match reason.filter(|reason| *reason != EndReason::Failed && reason.as_str() != word) {
+        // The log of 0.3.0 does not tell a suspension from a snooze.
+        Some(reason) if word != "suspended" => state_as(word, &format!("{word}: {reason}")),
+        _ => state(word),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Jobs by state, kind or subscription, queue, tenant, subject, arguments, error and time.
+//! Jobs by state, kind or subscription, queue, tenant, subject, arguments, error, reason and time.
 //!
 //! The error for an invalid filter names it. Invariant: all filters are in the URL, so pages can be
 //! shared.
@@ -11,18 +11,20 @@ use std::collections::HashMap;
 
 use axum::response::Html;
 use maud::{Markup, html};
-use postrider::Invalid;
 use postrider::admin::{
     ErrorGroups, JobFilter, JobSearch, JobSummary, JobView, ListedState, Page, StateCount,
     WaitReason, Waiting,
 };
 use postrider::fields::parse_time;
+use postrider::{EndReason, Invalid};
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 use time::OffsetDateTime;
 
 use super::frame::{Frame, Section};
-use super::parts::{Table, address, empty_state, field, pager, scan_note, state, state_tab, time};
+use super::parts::{
+    Table, address, empty_state, field, pager, scan_note, state, state_as, state_tab, time,
+};
 use super::query::PageQuery;
 use super::{bulk, display};
 
@@ -46,6 +48,8 @@ pub(super) struct Params {
     arguments: String,
     #[serde(default)]
     pub(super) error: String,
+    #[serde(default)]
+    pub(super) reason: String,
     #[serde(default)]
     since: String,
     #[serde(default)]
@@ -93,6 +97,7 @@ impl Params {
             .subject(non_empty(&self.subject))
             .arguments(non_empty(&self.arguments))
             .error(non_empty(&self.error))
+            .reason(non_empty(&self.reason).map(|name| name.parse()).transpose()?)
             .waiting(self.listed()?.only_waiting)
             .no_children(self.no_children)
             .since(time_filter("since", &self.since)?)
@@ -133,6 +138,7 @@ impl Params {
             ("subject", &self.subject),
             ("arguments", &self.arguments),
             ("error", &self.error),
+            ("reason", &self.reason),
             ("since", &self.since),
             ("until", &self.until),
             ("no_children", if self.no_children { "true" } else { "" }),
@@ -146,6 +152,7 @@ impl Params {
 struct PageData {
     found: Page<JobSummary>,
     waiting: HashMap<i64, Waiting>,
+    reasons: HashMap<i64, EndReason>,
     arguments: HashMap<i64, String>,
     /// The jobs in each state. Empty during a search or with a tenant, which the counts ignore.
     counts: Vec<StateCount>,
@@ -165,7 +172,9 @@ pub(super) async fn page(
         let unfinished: Vec<i64> =
             found.items.iter().filter(|job| job.due_at.is_some()).map(|job| job.id).collect();
         let arguments = admin.job_arguments(&found.items).await?;
-        Ok::<_, Problem>((found, arguments, admin.waiting(&unfinished).await?))
+        let ids = Vec::from_iter(found.items.iter().map(|job| job.id));
+        let reasons = admin.job_reasons(&ids).await?;
+        Ok::<_, Problem>((found, arguments, reasons, admin.waiting(&unfinished).await?))
     };
 
     let counts = async {
@@ -177,11 +186,11 @@ pub(super) async fn page(
             Ok(Vec::new())
         }
     };
-    let ((found, arguments, waiting), counts, groups) =
+    let ((found, arguments, reasons, waiting), counts, groups) =
         tokio::try_join!(list, counts, errors::load(&caller, &filter, &search))?;
 
     let frame = Frame::of(&caller).await?.with_flash(params.did.as_deref());
-    let data = PageData { found, waiting, arguments, counts, groups };
+    let data = PageData { found, waiting, reasons, arguments, counts, groups };
     Ok(frame.page(Section::Jobs, "Jobs", &view(&frame, &params, &data)))
 }
 
@@ -216,6 +225,12 @@ fn view(frame: &Frame, params: &Params, data: &PageData) -> Markup {
             (field("subject", "Subject or key", &params.subject, "order:42"))
             (field("arguments", "Arguments contain", &params.arguments, "{\"order_id\": 42}"))
             (field("error", "Error contains", &params.error, "timeout"))
+            label { "Reason" select name="reason" {
+                option value="" { "any" }
+                @for name in EndReason::ALL.iter().map(|reason| reason.as_str()) {
+                    option value=(name) selected[params.reason == name] { (name.replace('_', " ")) }
+                }
+            } }
             (field("since", "Since", &params.since, "12h"))
             (field("until", "Until", &params.until, "2026-12-31T06:00:00Z"))
             label .tick {
@@ -264,17 +279,19 @@ fn row(frame: &Frame, job: &JobSummary, data: &PageData) -> [Markup; 5] {
         .waiting
         .get(&job.id)
         .filter(|waiting| !matches!(waiting.reason, WaitReason::Scheduled | WaitReason::Backoff));
+    let reason = data.reasons.get(&job.id).copied();
     [
         html! {
             @if frame.may_act { (selection::checkbox(job.id)) }
             a href=(format!("/jobs/{}", job.id)) { (job.subscription) }
             span .sub { (frame.id(job.id)) }
         },
-        badge(job, waiting),
+        badge(job, waiting, reason),
         html! {
             (preview::view(job, data.arguments.get(&job.id).map(String::as_str)))
             @if let Some(error) = job.unresolved_error() {
-                span .sub .bad-text { (display::error_line(error, 140)) }
+                span .sub .bad-text[reason.is_none_or(EndReason::is_failure)] {
+                    (display::error_line(error, 140)) }
             }
         },
         html! { span { (job.attempt) "\u{a0}of\u{a0}" (job.attempts_max) } },
@@ -285,10 +302,22 @@ fn row(frame: &Frame, job: &JobSummary, data: &PageData) -> [Markup; 5] {
     ]
 }
 
-/// Renders a job's state, or `waiting` if a step has suspended it.
-pub(super) fn badge(job: &JobSummary, waiting: Option<&Waiting>) -> Markup {
-    let is_suspended = waiting.is_some_and(|why| why.step.is_some());
-    state(if is_suspended { "waiting" } else { job.state.as_str() })
+/// Renders a job's state, or `waiting` if a step has suspended it. A job that has ended for another
+/// reason than its state suggests has both, and only a failure looks like one.
+pub(super) fn badge(
+    job: &JobSummary,
+    waiting: Option<&Waiting>,
+    reason: Option<EndReason>,
+) -> Markup {
+    let word = job.state.as_str();
+    match reason.filter(|_| job.state.stored().is_final()) {
+        _ if waiting.is_some_and(|why| why.step.is_some()) => state("waiting"),
+        None | Some(EndReason::Failed | EndReason::Cancelled) => state(word),
+        Some(reason) => {
+            let tone = if reason.is_failure() { word } else { "cancelled" };
+            state_as(tone, &format!("{word}: {reason}"))
+        }
+    }
 }
 
 /// Renders the most relevant time for the job's state.

@@ -71,7 +71,7 @@ pub(super) async fn page(
 
 fn list(frame: &Frame, all: &[QueueStatus], params: &Params) -> Markup {
     let mut table =
-        Table::new(&["Queue", "State", "Waiting", "Oldest", "Running", "Workers", "Limit", ""]);
+        Table::new(&["Queue", "State", "Due", "Oldest", "Running", "Workers", "Limit", ""]);
     for status in all.iter().skip(params.offset).take(PAGE_SIZE) {
         let queue = &status.queue;
         let name = status.queue.name.as_str();
@@ -84,8 +84,8 @@ fn list(frame: &Frame, all: &[QueueStatus], params: &Params) -> Markup {
         table.row([
             html! { (name) (name_links(&status.subscription_names, subscriptions::path)) },
             state(shown),
-            html! { a href=(address("/jobs", &[("queue", name)])) {
-            (display::count(status.waiting)) } },
+            html! { a href=(address("/jobs", &[("state", "pending"), ("queue", name)])) {
+            (display::count(status.due)) } },
             html! { (status.oldest_age_ms.map(display::span).unwrap_or_default()) },
             running(status),
             html! { @if status.workers > 0 { a href=(workers) {

@@ -8,7 +8,9 @@ mod history;
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{Attention, Count, JobTotals, JobView, SubscriptionInfo, Throughput};
+use postrider::admin::{
+    Attention, Count, DueJobs, JobTotals, JobView, SubscriptionInfo, Throughput,
+};
 use postrider::fields::Field;
 use postrider::{Glob, SinkKind, Source};
 use postrider_http::{As, Operator, Path, Problem, Viewer};
@@ -32,8 +34,11 @@ pub(super) async fn page(
     _: PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let admin = caller.redacted();
-    let all = async { Ok((admin.subscriptions_at_a_glance().await?, admin.throughput().await?)) };
-    let ((mut all, rates), attention) =
+    let all = async {
+        let all = admin.subscriptions_at_a_glance().await?;
+        Ok((all, admin.due_jobs().await?, admin.throughput().await?))
+    };
+    let ((mut all, due, rates), attention) =
         tokio::try_join!(all, caller.redacted().subscription_attention(None))?;
     all.sort_by_cached_key(|info| attention.of_subscription(&info.declared.name).next().is_none());
 
@@ -42,13 +47,14 @@ pub(super) async fn page(
     let sinks = [SinkKind::Handler, SinkKind::Pull].into_iter().chain(brokers);
     let sinks: Vec<_> = sinks.filter(|sink| caller.check_sink(*sink).is_ok()).collect();
     let running = replays::section(caller.redacted(), &frame, None).await?;
-    let body = view(&all, &rates, &attention, &sinks, &running);
+    let body = view(&all, &due, &rates, &attention, &sinks, &running);
     Ok(frame.page(Section::Subscriptions, "Subscriptions", &body))
 }
 
 /// Renders the lists. `sinks` are the sinks that the user may subscribe.
 fn view(
     all: &[SubscriptionInfo],
+    due: &[DueJobs],
     rates: &[Throughput],
     attention: &Attention,
     sinks: &[SinkKind],
@@ -71,7 +77,7 @@ fn view(
                 "Once created, a subscription gets a job for each event that matches its types. \
                  An application that registers a handler declares its subscription automatically.",
                 &["postrider subscriptions create mail --type 'order.*'"])) }
-            @else { (list(&of_events, rates, attention, "Event subscriptions")) }
+            @else { (list(&of_events, due, rates, attention, "Event subscriptions")) }
             @if !sinks.is_empty() { p { "New subscription that sends to: "
                 @for (index, sink) in sinks.iter().enumerate() {
                 @if index > 0 { ", " }
@@ -83,13 +89,14 @@ fn view(
                 "No job kinds yet",
                 "A job kind defines how to run the jobs that your application enqueues.",
                 &["postrider jobs declare mail.receipt"])) }
-            @else { (list(&kinds, rates, attention, "Job kinds")) }
+            @else { (list(&kinds, due, rates, attention, "Job kinds")) }
         }
     }
 }
 
 fn list(
     all: &[&SubscriptionInfo],
+    due: &[DueJobs],
     rates: &[Throughput],
     attention: &Attention,
     caption: &str,
@@ -98,7 +105,7 @@ fn list(
         "Name",
         "Event types",
         "Rate",
-        "Waiting",
+        "Due",
         "Oldest",
         "Discarded",
         "Queue",
@@ -115,8 +122,8 @@ fn list(
             code { (display::truncate(&globs.join(" "), 80)) }
             @if info.filter_error.is_some() { span .sub .bad-text { "filter error" } } } } },
             current_rate(rates, &declared.name),
-            html! { a href=(address("/jobs", &[("subscription", &declared.name)])) {
-            (display::count(info.lag.waiting)) } },
+            html! { a href=(jobs_path(&declared.name, "pending")) {
+            (display::count(due_of(due, &declared.name))) } },
             html! { (info.lag.oldest_age_ms.map(display::span).unwrap_or_default()) },
             html! { @if let Some(count) = attention.discarded(&declared.name) {
             a .bad-text href=(jobs_path(&declared.name, "discarded")) {
@@ -127,6 +134,11 @@ fn list(
     }
 
     html! { div .paper .rows { (table.render(caption)) } }
+}
+
+/// Returns how many jobs of a subscription are due.
+pub(super) fn due_of(all: &[DueJobs], name: &str) -> Count {
+    all.iter().filter(|due| due.subscription == name).map(|due| due.jobs).sum()
 }
 
 /// Renders the rates of a subscription, unless it is idle. `rates` are ordered by name.
@@ -170,8 +182,7 @@ fn tiles(info: &SubscriptionInfo, counts: &JobTotals, completed: &Markup) -> Mar
     };
     html! { dl .tiles {
         (completed)
-        div .paper { dt { "Waiting jobs" } dd { span .big {
-            a href=(jobs_path(name, "")) { (display::count(info.lag.waiting)) } } } }
+        (tile("Due", JobView::Pending, counts.due))
         div .paper { dt { "Longest wait" } dd { span .big {
             (info.lag.oldest_age_ms.map_or_else(|| "–".to_owned(), display::span)) } } }
         (tile("Running", JobView::Running, counts.running))

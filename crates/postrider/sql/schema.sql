@@ -9,6 +9,8 @@ CREATE TYPE job_origin AS ENUM ('fanout', 'replay', 'redeliver', 'test', 'enqueu
 
 CREATE TYPE lane_held AS ENUM ('paused', 'failing', 'blocked', 'parked');
 
+CREATE TYPE end_reason AS ENUM ('failed', 'timed_out', 'crashed', 'unreachable', 'snoozed', 'suspended', 'held', 'stopped', 'cancelled', 'expired', 'skipped', 'replaced', 'obsolete', 'disabled', 'deleted', 'moved', 'erased');
+
 CREATE DOMAIN event_subject AS text
   CONSTRAINT subject_fits CHECK (octet_length(VALUE) >= 1 AND octet_length(VALUE) <= 1024);
 
@@ -38,6 +40,8 @@ CREATE SEQUENCE inbox_floor;
 CREATE SEQUENCE batched_count;
 
 CREATE SEQUENCE listing_seq;
+
+CREATE SEQUENCE failure_count;
 
 CREATE TABLE migration (
   version integer NOT NULL,
@@ -332,6 +336,7 @@ CREATE TABLE job (
   behind_job_id bigint,
   start_by timestamptz,
   key_lanes bigint[],
+  end_reason end_reason,
   CONSTRAINT job_pkey PRIMARY KEY (id),
   CONSTRAINT a_job_fits_its_state CHECK ( CASE WHEN lease_token IS NULL THEN state = 'pending'::job_state AND attempt >= 0 AND started_at IS NULL AND cancel_requested_at IS NULL ELSE state = 'running'::job_state AND attempt >= 1 AND started_at IS NOT NULL END) NOT VALID
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
@@ -369,6 +374,7 @@ CREATE TABLE job_history (
   batch job_batch,
   idempotency_key uuid,
   headers jsonb,
+  end_reason end_reason,
   CONSTRAINT a_finished_job_is_one PRIMARY KEY (id, state, finished_at)
 ) PARTITION BY LIST (state);
 CREATE INDEX job_history_of_endpoint ON ONLY job_history (key, event_seq) WHERE key IS NOT NULL AND event_seq IS NOT NULL;
@@ -384,6 +390,7 @@ CREATE TABLE job_attempt (
   outcome text NOT NULL,
   error text,
   report jsonb,
+  end_reason end_reason,
   CONSTRAINT a_failed_attempt_has_an_error CHECK ((outcome <> ALL (ARRAY['retry'::text, 'discarded'::text, 'lost'::text])) OR error IS NOT NULL),
   CONSTRAINT outcome_is_known CHECK (outcome = ANY (ARRAY['retry'::text, 'snoozed'::text, 'discarded'::text, 'cancelled'::text, 'released'::text, 'lost'::text]))
 ) PARTITION BY RANGE (finished_at);
@@ -497,6 +504,7 @@ CREATE TABLE sample (
   owed_age_ms bigint,
   unfinished bigint NOT NULL,
   batched bigint,
+  failures bigint,
   CONSTRAINT sample_pkey PRIMARY KEY (at)
 );
 
@@ -522,6 +530,7 @@ CREATE TABLE lane (
   held_at timestamptz,
   tenant text,
   key text,
+  is_hold_requested boolean,
   CONSTRAINT lane_pkey PRIMARY KEY (id),
   CONSTRAINT a_rate_is_whole CHECK ((rate_jobs IS NULL) = (rate_per_ms IS NULL) AND rate_jobs >= 1 AND rate_jobs <= 1000000 AND rate_per_ms >= 1 AND rate_per_ms <= 86400000),
   CONSTRAINT a_run_in_order_is_short CHECK (NOT in_order OR cardinality(running) <= 16),

@@ -153,8 +153,10 @@ pub use crate::model::job::{
 pub use crate::model::job_context::JobContext;
 #[doc(hidden)]
 pub use crate::model::job_documents::JobDocuments;
+#[doc(hidden)]
+pub use crate::model::job_reasons::{JobJson, WithReason};
 pub use crate::model::job_search::{
-    ErrorGroup, ErrorGroups, JobSearch, JobTotals, ListedState, StateCount,
+    DueJobs, ErrorGroup, ErrorGroups, JobSearch, JobTotals, ListedState, StateCount,
 };
 pub use crate::model::names::{Names, TypeSummary};
 pub use crate::model::near_miss::{MissReason, NearMiss};

@@ -75,9 +75,9 @@ pub use catch_up::CatchUp;
 pub use error::{Blame, Error, ErrorKind};
 pub use inbox::{Connection, Consumed, Inbox, Received};
 pub use postrider_core::{
-    BATCH_MAX, Backoff, Check, Event, EventType, Exposure, Glob, Globs, HandlerError, Headers,
-    IntoOutcome, Invalid, JobState, Kind, LANE_RUNNING_MAX, LaneBy, Lanes, NewEvent, NewJob,
-    OnFailure, Origin, Outcome, Payload, Policy, Priority, REPLAY_ID_HEADER, Rate, Setting,
+    BATCH_MAX, Backoff, Check, EndReason, Event, EventType, Exposure, Glob, Globs, HandlerError,
+    Headers, IntoOutcome, Invalid, JobState, Kind, LANE_RUNNING_MAX, LaneBy, Lanes, NewEvent,
+    NewJob, OnFailure, Origin, Outcome, Payload, Policy, Priority, REPLAY_ID_HEADER, Rate, Setting,
     SettingKind, Settings, Settled, SinkKind, SinkName, SinkType, Source, Subscription, Suspended,
     TOMBSTONE_HEADER, TraceContext, TypeName, TypeSchema, Unique, Uuid, input, text,
 };

@@ -63,6 +63,11 @@ macro_rules! migration {
 
 const OF_BATCHES: &str = "(id) where batch_size is not null";
 const OF_ENQUEUED_KEYS: &str = "(key, tenant) where key is not null and event_seq is null";
+/// The predicate is that of the part `has_failed`.
+const OF_FAILED: &str = "(subscription_id, id) where state = 'discarded' and coalesce(\
+    end_reason in ('failed', 'timed_out', 'crashed', 'unreachable'), \
+    last_error not in ('expired before it started', '[erased]', 'the endpoint was deleted') \
+    and not starts_with(last_error, 'the endpoint is disabled: '))";
 
 const MIGRATIONS: &[Migration<'static>] = &[
     migration!(1, "core", "0001_core"),
@@ -256,6 +261,11 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(82, "watch_tombstones", "0082_watch_tombstones"),
     migration!(83, "installation", "0083_installation"),
     migration!(84, "streams", "0084_streams"),
+    migration!(85, "end_reasons", "0085_end_reasons"),
+    Migration {
+        indexes: &[Index { name: "job_failed", table: "job_discarded", definition: OF_FAILED }],
+        ..migration!(86, "failed_jobs", "0086_failed_jobs")
+    },
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -285,7 +295,7 @@ const FUNCTIONS: &[&str] = &[
     function!("backpressure"),
     function!("enqueue"),
     function!("enqueue_many"),
-    function!("enqueue_upgrade"),
+    function!("released/enqueue"),
     function!("job_context"),
     function!("settle"),
     function!("filter"),
@@ -325,6 +335,7 @@ const FUNCTIONS: &[&str] = &[
     function!("step_cancellation"),
     function!("step_record"),
     function!("job_control"),
+    function!("released/job_control"),
     function!("debounce"),
     function!("expiry"),
     function!("job_log"),
@@ -379,7 +390,7 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 67;
+const FUNCTIONS_REVISION: i32 = 68;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]

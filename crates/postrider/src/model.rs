@@ -29,6 +29,7 @@ pub(crate) mod job;
 pub(crate) mod job_context;
 pub(crate) mod job_documents;
 pub(crate) mod job_log;
+pub(crate) mod job_reasons;
 pub(crate) mod job_search;
 pub(crate) mod names;
 pub(crate) mod near_miss;

@@ -50,6 +50,7 @@ mod job;
 mod job_bulk;
 mod job_claim;
 pub(crate) mod job_group;
+mod job_reasons;
 mod job_rescue;
 mod job_retry_from;
 mod job_search;

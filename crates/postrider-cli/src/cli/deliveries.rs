@@ -83,8 +83,8 @@ struct ListArgs {
     /// Only deliveries of events with this subject. Each page searches 10000 deliveries.
     #[arg(long)]
     subject: Option<String>,
-    /// Only this state: pending, running, completed, discarded or cancelled. Pending includes
-    /// those that await a retry.
+    /// Only this state: pending, scheduled, retryable, running, completed, discarded or cancelled.
+    /// Pending includes the scheduled and the retryable ones.
     #[arg(long)]
     state: Option<JobView>,
     /// Only deliveries of events before this seq, for paging.

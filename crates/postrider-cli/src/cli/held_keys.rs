@@ -34,7 +34,8 @@ Examples:
 
 const RELEASE_HELP: &str = "\
 The failed delivery is retried before the key's other jobs; with --skip the key
-continues without it. If that delivery no longer exists, --skip is required.
+continues without it. If that delivery no longer exists, --skip is required. A
+skipped delivery raises no alert, and a bulk retry leaves it out.
 
 Examples:
   postrider keys release ledger account:7
@@ -139,7 +140,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Release { key, skip } => {
             let release = if skip { Release::Skip } else { Release::Retry };
             let released = admin.release_key(key.key_ref(), release).await?;
-            if let Some(warning) = admin.retry_warning(released.retried.as_slice()).await? {
+            if let Some(warning) = admin.release_warning(&released).await? {
                 eprintln!("warning: {warning}");
             }
             context.output.print(&released, |released| render_release(&key, released))?;

@@ -13,9 +13,10 @@ mod versions;
 
 use std::process::ExitCode;
 
+use postrider::EndReason;
 use postrider::admin::{
-    Cancelled, DifferenceState, JobContext, JobDetail, JobParent, JobSteps, JobSummary, NearMiss,
-    Waiting,
+    Cancelled, DifferenceState, JobContext, JobDetail, JobJson, JobParent, JobSteps, JobSummary,
+    NearMiss, Waiting,
 };
 use serde::Serialize;
 
@@ -100,8 +101,10 @@ pub(super) struct ShowArgs {
 #[derive(Serialize)]
 struct Shown {
     #[serde(flatten)]
+    json: JobJson,
+    #[serde(skip)]
     detail: JobDetail,
-    #[serde(flatten)]
+    #[serde(skip)]
     job_context: JobContext,
     waiting: Option<Waiting>,
     near_misses: Vec<NearMiss>,
@@ -153,6 +156,15 @@ fn state_word(job: &JobSummary, waiting: Option<&Waiting>) -> &'static str {
     if waiting.is_some_and(|why| why.step.is_some()) { "waiting" } else { job.state.as_str() }
 }
 
+/// Returns a reason, unless the `word` for a state or an outcome says as much, or an error does.
+fn further_reason(reason: Option<EndReason>, word: &str) -> Option<EndReason> {
+    reason.filter(|reason| match reason {
+        EndReason::Failed => false,
+        EndReason::Suspended => !matches!(word, "waiting" | "suspended"),
+        reason => reason.as_str() != word,
+    })
+}
+
 /// Names the job and the step that started some children.
 pub(super) fn parent(parent: &JobParent) -> String {
     format!("job {}, step {}", parent.job_id, safe(&parent.step))
@@ -167,7 +179,8 @@ async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     let job_context = admin.job_context(&detail).await?;
     let log_length = admin.log_length(id).await?;
 
-    let shown = Shown { detail, job_context, waiting, near_misses, log_length, stored };
+    let json = JobJson::new(detail.clone(), job_context.clone());
+    let shown = Shown { json, detail, job_context, waiting, near_misses, log_length, stored };
     context.output.print(&shown, |shown| render(shown, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -183,7 +196,7 @@ async fn show_step(id: i64, name: &str, context: &Context) -> Result<ExitCode, F
 
 /// Renders the lines above the tables of steps and attempts.
 fn facts(shown: &Shown, output: Output) -> String {
-    let Shown { detail, job_context, waiting, near_misses, log_length, stored } = shown;
+    let Shown { detail, job_context, waiting, near_misses, log_length, stored, .. } = shown;
     let job = &detail.summary;
     let deleted = if job.subscription_deleted { " (deleted)" } else { "" };
     let event = match (job.event_seq, &job.event_type) {
@@ -197,10 +210,13 @@ fn facts(shown: &Shown, output: Output) -> String {
     let failed_in = stored.failing_step(detail);
     let is_final = job.state.stored().is_final();
     let headers = serde_json::to_string(&job_context.headers).unwrap_or_default();
+    let state = state_word(job, waiting.as_ref());
+    let reason = further_reason(job_context.reason, state);
 
     output.fields(&[
         ("job", job.id.to_string()),
-        ("state", output.word(state_word(job, waiting.as_ref()))),
+        ("state", output.word(state)),
+        ("reason", reason.map(|it| format!("{it}: {}", it.words())).unwrap_or_default()),
         ("waiting", waiting.as_ref().map(|why| safe(&why.sentence)).unwrap_or_default()),
         ("warning", differences(stored, DifferenceState::Warned)),
         ("allowed", differences(stored, DifferenceState::Allowed)),
@@ -257,7 +273,7 @@ fn differences(stored: &JobSteps, state: DifferenceState) -> String {
 }
 
 fn render(shown: &Shown, output: Output) -> String {
-    let Shown { detail, stored, .. } = shown;
+    let Shown { detail, job_context, stored, .. } = shown;
     let mut text = facts(shown, output);
     if !stored.steps.is_empty() {
         text.push('\n');
@@ -271,19 +287,24 @@ fn render(shown: &Shown, output: Output) -> String {
         return text;
     }
 
-    let mut table =
-        Table::new(output, &["TRY", "STARTED", "TOOK", "OUTCOME", "STEP", "WORKER", "ERROR"]);
+    let mut table = Table::new(
+        output,
+        &["TRY", "STARTED", "TOOK", "OUTCOME", "REASON", "STEP", "WORKER", "ERROR"],
+    );
     for attempt in &detail.attempts {
         let took = attempt.started_at.zip(attempt.finished_at).map(|(start, end)| {
             span(i64::try_from((end - start).whole_milliseconds()).unwrap_or(i64::MAX))
         });
         let wait = stored.suspended_in(attempt);
         let step = wait.or_else(|| stored.failed_in(attempt));
+        let outcome = if wait.is_some() { "suspended" } else { &attempt.outcome };
+        let reason = further_reason(job_context.reason_of(attempt), outcome);
         table.row([
             attempt.attempt.to_string(),
             time_or_none(attempt.started_at),
             took.unwrap_or_default(),
-            if wait.is_some() { "suspended".to_owned() } else { attempt.outcome.clone() },
+            outcome.to_owned(),
+            reason.map(|reason| reason.to_string()).unwrap_or_default(),
             step.map(|step| step.name.clone()).unwrap_or_default(),
             attempt.worker.clone().unwrap_or_default(),
             error_line(attempt.error.as_deref().unwrap_or_default(), 200),

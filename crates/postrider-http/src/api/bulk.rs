@@ -107,7 +107,8 @@ struct Changed {
     /// request to change them.
     #[serde(skip_serializing_if = "Option::is_none")]
     left: Option<i64>,
-    /// For a retry, a warning if some of the jobs have recorded their discard event.
+    /// For a retry, a warning if it leaves jobs out, breaks an order or a deadline, or follows a
+    /// discard event.
     #[serde(skip_serializing_if = "Option::is_none")]
     warning: Option<String>,
 }
@@ -135,6 +136,9 @@ async fn preview(caller: As<Viewer>, Body(bulk): Body<Bulk>) -> Result<Json<Chan
 ///
 /// Works in transactions of 1,000 jobs for up to twenty seconds. Pass the response's `next` as
 /// `after` until it is null. Jobs created after the start are not affected.
+///
+/// A retry leaves out the jobs with the reason `expired`, `skipped`, `replaced` or `obsolete`. Select
+/// such a job by its id, or unless it was skipped, by its `error`.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/jobs/bulk", tag = "jobs",
     request_body = Bulk,

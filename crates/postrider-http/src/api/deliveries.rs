@@ -40,8 +40,8 @@ struct ListParams {
     event: Option<String>,
     /// Filter by the event's subject.
     subject: Option<String>,
-    /// Filter by state: `pending`, `running`, `completed`, `discarded` or `cancelled`. `pending`
-    /// also finds those shown as `scheduled` or `retryable`.
+    /// Filter by state: `pending`, `scheduled`, `retryable`, `running`, `completed`, `discarded` or
+    /// `cancelled`. `pending` also finds the scheduled and the retryable ones.
     state: Option<String>,
     /// The `next` value of the previous page.
     before: Option<i64>,

@@ -92,8 +92,15 @@ fn complete_schemas(document: &mut Value) {
         parts.push(json!({ "$ref": "#/components/schemas/JobContext" }));
     }
 
+    // Nor can `JobSummary` and `JobAttempt`, which the routes of jobs send as `WithReason`.
+    let reason = json!({ "$ref": "#/components/schemas/EndReason" });
+    for name in ["JobSummary", "JobAttempt"] {
+        document["components"]["schemas"][name]["properties"]["reason"] = reason.clone();
+    }
+
     // Neither can the results of retries, which the routes send as `Warned`.
-    let description = "A warning, if a discard event has gone out for the retried job.";
+    let description =
+        "A warning, such as that the retry breaks an order or follows a discard event.";
     let warning = json!({ "type": "string", "description": description });
     for variant in items_mut(&mut document["components"]["schemas"]["Retried"]["oneOf"]) {
         variant["properties"]["warning"] = warning.clone();

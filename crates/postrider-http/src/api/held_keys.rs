@@ -103,6 +103,6 @@ async fn release(
 ) -> Result<Json<Warned<KeyReleased>>, Problem> {
     let how = if key.skip { Release::Skip } else { Release::Retry };
     let result = caller.redacted().release_key(key.name(), how).await?;
-    let warning = caller.redacted().retry_warning(result.retried.as_slice()).await?;
+    let warning = caller.redacted().release_warning(&result).await?;
     Ok(Json(Warned { result, warning }))
 }

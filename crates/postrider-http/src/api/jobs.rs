@@ -6,8 +6,8 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use postrider::admin::{
-    Cancelled, ErrorGroups, JobContext, JobDetail, JobFilter, JobSearch, JobStep, JobSteps,
-    JobSummary, ListedState, NearMiss, Page, Retried, RetryPreview, StateCount, Waiting,
+    Cancelled, ErrorGroups, JobFilter, JobJson, JobSearch, JobStep, JobSteps, JobSummary,
+    ListedState, NearMiss, Page, Retried, RetryPreview, StateCount, Waiting, WithReason,
 };
 use postrider::fields::Given;
 use postrider::{Awaited, Enqueued, Invalid, JobRequest, JobState, LogPage};
@@ -184,6 +184,8 @@ struct ListParams {
     until: Option<OffsetDateTime>,
     /// Leave out the jobs that a step has started as its children.
     no_children: Option<bool>,
+    /// Filter by why the job or its last attempt has ended, such as `expired` or `crashed`.
+    reason: Option<String>,
 }
 
 impl ListParams {
@@ -202,6 +204,7 @@ impl ListParams {
             .subject(self.subject)
             .arguments(self.arguments)
             .error(self.error)
+            .reason(self.reason.map(|name| name.parse()).transpose()?)
             .waiting(listed.only_waiting)
             .no_children(self.no_children.unwrap_or_default())
             .since(self.since.map(|at| in_utc("since", at)).transpose()?)
@@ -222,14 +225,20 @@ impl ListParams {
 async fn list(
     caller: As<Viewer>,
     Query(params): Query<ListParams>,
-) -> Result<Json<Page<JobSummary>>, Problem> {
+) -> Result<Json<Page<WithReason<JobSummary>>>, Problem> {
     let (filter, search) = params.read()?;
-    Ok(Json(caller.redacted().search_jobs(&filter, &search).await?))
+    let Page { items, next } = caller.redacted().search_jobs(&filter, &search).await?;
+
+    let ids = Vec::from_iter(items.iter().map(|job| job.id));
+    let mut reasons = caller.redacted().job_reasons(&ids).await?;
+    let items = items.into_iter().map(|item| WithReason { reason: reasons.remove(&item.id), item });
+    Ok(Json(Page { items: items.collect(), next }))
 }
 
 /// Group the errors of the newest 1,000 matching jobs, largest group first
 ///
-/// The state defaults to `discarded`.
+/// The state defaults to `discarded`. Discarded jobs that expired, or were skipped or erased, are
+/// examined only with `reason`.
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = "/jobs/errors", tag = "jobs",
     params(ListParams),
@@ -323,24 +332,15 @@ async fn refusal(caller: &As<Viewer>, id: i64) -> Problem {
     }
 }
 
-/// A job with its context. The OpenAPI document calls it `JobDetail`, the name that clients know.
-#[derive(Serialize)]
-struct JobResponse {
-    #[serde(flatten)]
-    detail: JobDetail,
-    #[serde(flatten)]
-    context: JobContext,
-}
-
 /// Show one job with its attempts and its event
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = "/jobs/{id}", tag = "jobs",
     params(("id" = i64, Path)),
-    responses((status = 200, description = "The job.", body = JobDetail)),
+    responses((status = 200, description = "The job.", body = postrider::admin::JobDetail)),
 ))]
-async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobResponse>, Problem> {
+async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobJson>, Problem> {
     let ShownJob { detail, context, .. } = load(&caller, id).await?;
-    Ok(Json(JobResponse { detail, context }))
+    Ok(Json(JobJson::new(detail, context)))
 }
 
 /// Show a job's steps, including failed ones, with its progress, parent, children and groups
@@ -422,7 +422,7 @@ struct PreviewParams {
     pass_over_event: bool,
 }
 
-/// Say which steps a retry would run again, and whether a discard event has gone out
+/// Say which steps a retry would run again, and what speaks against it
 ///
 /// Returns 409 for a job that is running or completed, and 404 if it has no such step.
 #[cfg_attr(feature = "openapi", utoipa::path(

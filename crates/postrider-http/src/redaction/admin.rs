@@ -9,9 +9,10 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use postrider::EndReason;
 use postrider::admin::{
     Admin, Alert, AlertLimits, Attention, BacklogLimit, BacklogScope, BulkAction, BulkDone,
-    Cancelled, Count, DeclaredType, Erased, Erasure, ErrorGroups, EventDetail, EventRef,
+    Cancelled, Count, DeclaredType, DueJobs, Erased, Erasure, ErrorGroups, EventDetail, EventRef,
     EventState, EventTrail, FleetOverview, GroupCancelled, GroupDetail, GroupFilter, GroupSummary,
     HeldKey, Holder, JobDetail, JobStep, JobSteps, JobSummary, JobTotals, JobView, KeyRef,
     KeyReleased, KindDeclared, Left, ListedToken, Names, NearMiss, NewPullWorker, NewReplay,
@@ -179,6 +180,9 @@ impl RedactedAdmin {
         fn job_counts(subscription: Option<&str>, queue: Option<&str>) -> Vec<StateCount>;
         fn job_counts_for_workers(subscription: Option<&str>, queue: Option<&str>)
             -> Vec<StateCount>;
+        fn due_jobs() -> Vec<DueJobs>;
+        fn job_reasons(jobs: &[i64]) -> HashMap<i64, EndReason>;
+        fn reason_counts() -> HashMap<EndReason, i64>;
         fn job_totals(subscription: Option<&str>) -> JobTotals;
         fn subscription_errors(name: &str, state: JobView) -> ErrorGroups;
         fn waiting(jobs: &[i64]) -> HashMap<i64, Waiting>;
@@ -215,6 +219,8 @@ impl RedactedAdmin {
     forward_plain_text! {
         /// A sentence of Postrider's own, with a count.
         fn retry_warning(ids: &[i64]) -> Option<String>;
+        /// A sentence of Postrider's own, with a count or a job's id.
+        fn release_warning(released: &KeyReleased) -> Option<String>;
     }
 }
 

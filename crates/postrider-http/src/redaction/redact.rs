@@ -4,14 +4,15 @@
 use std::collections::HashMap;
 use std::slice;
 
+use postrider::EndReason;
 use postrider::admin::{
-    AlertLimits, Attention, BacklogLimit, BulkDone, Cancelled, Count, DeclaredType, Erased,
-    ErrorGroups, EventPage, EventState, FleetOverview, GroupCancelled, GroupDetail, GroupSummary,
-    Holder, JobTotals, KeyReleased, KindDeclared, Left, ListedToken, Names, NearMiss, Overview,
-    Page, PageAfter, PeriodicDeclared, PeriodicRun, QueueInfo, QueueStatus, Rate, ReceiptStatus,
-    ReplayPreview, Requeued, Retention, RetentionSet, Retried, RetryPreview, Skipped, StateCount,
-    StreamOwner, SubscriptionRate, Throughput, TimerReport, TokenInfo, TypeInfo, TypeSummary,
-    Waiting, WorkerInfo,
+    AlertLimits, Attention, BacklogLimit, BulkDone, Cancelled, Count, DeclaredType, DueJobs,
+    Erased, ErrorGroups, EventPage, EventState, FleetOverview, GroupCancelled, GroupDetail,
+    GroupSummary, Holder, JobTotals, KeyReleased, KindDeclared, Left, ListedToken, Names, NearMiss,
+    Overview, Page, PageAfter, PeriodicDeclared, PeriodicRun, QueueInfo, QueueStatus, Rate,
+    ReceiptStatus, ReplayPreview, Requeued, Retention, RetentionSet, Retried, RetryPreview,
+    Skipped, StateCount, StreamOwner, SubscriptionRate, Throughput, TimerReport, TokenInfo,
+    TypeInfo, TypeSummary, Waiting, WorkerInfo,
 };
 use postrider::webhook::{
     Endpoint, EndpointCreated, EndpointHealth, EndpointMade, EventReceiver, Recalled, Resent,
@@ -111,6 +112,7 @@ macro_rules! has_no_job_text {
 // Names, ids, times and counts.
 has_no_job_text! {
     (), bool, i32, Uuid, OffsetDateTime, (EventState, Count), (Vec<i64>, Vec<i64>), GroupDetail,
+    DueJobs, HashMap<i64, EndReason>, HashMap<EndReason, i64>,
     GroupSummary, JobTotals, Left, Names, QueueInfo, QueueStatus, Rate, ReplayPreview, StateCount,
     SubscriptionRate, Throughput,
 }

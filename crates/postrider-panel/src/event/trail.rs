@@ -122,6 +122,7 @@ fn action(frame: &Frame, one: &Recipient) -> Markup {
         (Some(id), _, Some(WaitReason::FailingEndpoint)) => {
             (format!("/endpoints/{id}/retry"), "Try now")
         }
+        (_, JobView::Discarded, _) if !job.awaits_retry() => return html! {},
         (Some(_), JobView::Discarded, _) => (format!("{path}/again"), "Send again"),
         (None, JobView::Discarded, _) => (format!("{path}/retry"), "Retry"),
         (_, _, Some(WaitReason::Backoff | WaitReason::Unreachable)) => {
@@ -143,7 +144,8 @@ fn progress(frame: &Frame, job: &TrailJob) -> Markup {
         } @else if job.finished_at.is_some() {
             "Finished " (time_or_none(job.finished_at, frame.now))
             @if job.attempt > 0 { ", after " (attempts) } "."
-            @if job.state == JobView::Discarded { " It will not be retried automatically." }
+            @if job.awaits_retry() { " It will not be retried automatically." }
+            @else if let Some(reason) = job.reason { " " (display::sentence(reason.words())) }
         }
         @if let Some(error) = &job.last_error {
             span .sub .bad-text { (display::error_line(error, 300)) }

@@ -11,6 +11,16 @@ use crate::frame::Frame;
 use crate::parts::{ButtonStyle, button, prose, time};
 use crate::{display, subscriptions};
 
+/// Says why a job has ended, if that was no failure.
+pub(super) fn reason(ShownJob { detail, context, .. }: &ShownJob) -> Markup {
+    let has_ended = detail.summary.state.stored().is_final();
+    let reason = context.reason.filter(|reason| has_ended && !reason.is_failure());
+
+    html! { @if let Some(reason) = reason { ul .alerts { li .neutral { span {
+        strong { "Ended on purpose: " } (reason.words()) "."
+    } } } } }
+}
+
 /// Shows the job's error with its step and its stack, unless the list of attempts says it all.
 pub(super) fn error(ShownJob { detail: job, steps, .. }: &ShownJob) -> Markup {
     let error = job.summary.unresolved_error().unwrap_or_default();

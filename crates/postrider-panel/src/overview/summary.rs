@@ -34,7 +34,7 @@ impl Summary<'_> {
                 p { (prose(&reason)) }
             }
             section #numbers data-live aria-label="Summary" { dl .tiles {
-                (self.flowing()) (self.waiting()) (self.running()) (self.failing())
+                (self.flowing()) (self.due()) (self.running()) (self.failing())
             } }
         }
     }
@@ -107,9 +107,9 @@ impl Summary<'_> {
         )
     }
 
-    fn waiting(&self) -> Markup {
+    fn due(&self) -> Markup {
         let lags = self.subscriptions.iter().map(|info| info.lag);
-        let oldest = lags.clone().filter_map(|lag| lag.oldest_age_ms).max();
+        let oldest = lags.filter_map(|lag| lag.oldest_age_ms).max();
         let oldest = oldest.max(self.overview.owed_age_ms);
         let note = html! {
             @if let Some(ms) = oldest { "longest wait " (display::span(ms)) }
@@ -118,8 +118,7 @@ impl Summary<'_> {
         };
         let tone = if oldest >= Some(LATE_MS) { Tone::Busy } else { Tone::Idle };
 
-        let waiting = jobs(lags.map(|lag| lag.waiting).sum());
-        tile("Waiting", tone, "/jobs?state=pending", &waiting, &note)
+        tile("Due", tone, "/jobs?state=pending", &jobs(self.totals.due), &note)
     }
 
     fn running(&self) -> Markup {

@@ -121,10 +121,29 @@ async fn the_manuals_autoscaler_counts_only_the_jobs_that_workers_can_run() {
 
     // Running jobs keep their workers during a pause.
     run("subscriptions pause report").await;
+    let metrics = text(&served, "/metrics").await;
+    assert!(
+        metrics.contains("postrider_jobs_due_for_workers{queue=\"default\"} 3.0\n"),
+        "{metrics}"
+    );
     assert_eq!(pending_and_running(paths[0]).await, [3, 2]);
     run("queues pause default").await;
     assert_eq!(pending_and_running(paths[0]).await, [0, 2]);
     assert_eq!(pending_and_running("/v1/jobs/counts?queue=default").await, [619, 4]);
+}
+
+#[tokio::test]
+async fn the_panel_counts_no_job_as_due_that_sleeps_or_is_scheduled() {
+    let served = Served::start().await;
+    served.program.ok(&["jobs", "declare", "a", "--sink", "pull"]).await;
+    add_jobs(&served, "a", 777).await;
+    let later = "update postrider.job set due_at = now() + interval '1 day' where id > 123";
+    served.program.client.batch_execute(later).await.unwrap();
+
+    for path in ["/", "/subscriptions", "/subscriptions/a", "/queues"] {
+        let page = text(&served, path).await;
+        assert!(shows(&page, "123") && !shows(&page, "777"), "{path}: {page}");
+    }
 }
 
 #[tokio::test]

@@ -115,7 +115,7 @@ async fn stalled_waits_and_groups_are_reported_until_an_engine_takes_them_up() {
     assert_eq!(program.count(audited).await, 1);
     sql("update postrider.job_group
            set created_at = now() - interval '2 days', closed_at = closed_at - interval '1 hour';
-         select postrider.cancel_unfinished(n, 'just now', now() + interval '1 hour')
+         select postrider.cancel_or_stop(n, 'cancelled', 'just now', now() + interval '1 hour')
            from generate_series(1, 2) n")
     .await;
     let report = examine(&program).await;

@@ -22,6 +22,7 @@ mod counts;
 mod database_identity;
 mod database_roles;
 mod doctor;
+mod end_reasons;
 mod endpoint_import;
 mod endpoint_styles;
 mod endpoints;

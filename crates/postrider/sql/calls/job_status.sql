@@ -4,4 +4,4 @@
 --   :job_id  text
 --   :tenant  text
 --   :kind    text  or null for any
-select (select to_json(s) from {schema}.job_status(:job_id::bigint, :tenant, :kind) s)::text
+select (select to_json(s) from {schema}.job_details(:job_id::bigint, :tenant, :kind) s)::text

@@ -9,7 +9,10 @@ create or replace function {schema}.rows_to_claim(
   returns bigint language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   due no scroll cursor for
-    select case when j.last_error like 'attempt % died with its process %' then most
+    select case
+      -- Version 0.3.0 says so only in words.
+      when coalesce(j.end_reason = 'crashed', j.last_error like 'attempt % died with its process %')
+        then most
       else coalesce(j.batch_size, 1) end
     from {schema}.job j
     where j.subscription_id = subscription and j.priority = of_priority and j.state = 'pending'

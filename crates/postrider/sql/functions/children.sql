@@ -273,7 +273,7 @@ begin
       select from {schema}.group_member m
       where m.group_id = resumed and m.place is not null and not {schema}.has_child_completed(m)
         and coalesce((select true from {schema}.job j where j.id = m.job_id), (
-          select h.last_error is distinct from '[erased]' from {schema}.job_discarded h
+          select {reason_of(job => h)} <> 'erased' from {schema}.job_discarded h
           where h.id = m.job_id limit 1)) is not true);
 end
 $$;

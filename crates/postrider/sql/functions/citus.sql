@@ -142,12 +142,14 @@ begin
   for routed in
     select p.oid, t.name, t.body,
       case when t.name like '%many' then format('citus_send_many(%L, $1)', t.name) else (
-        -- During a migration, a node's `enqueue` may still lack `headers`, so they are sent only if
-        -- given.
+        -- During a migration, a node's `enqueue` may still lack its last three parameters, so they
+        -- are sent only if given.
         select format('citus_send(tenant, concat(format(''%I(%s'', %s), %s, '')''))', t.name,
           string_agg('%L', ', '), string_agg('$' || n, ', '),
-          case t.name when 'enqueue' then ''', headers => '' || quote_literal($15)' else 'null' end)
-        from generate_series(1, p.pronargs - (t.name = 'enqueue')::integer) n) end as call
+          case t.name when 'enqueue' then ''', headers => '' || quote_literal($15),
+            '', expires_at => '' || quote_literal($16),
+            '', expires_after => '' || quote_literal($17)' else 'null' end)
+        from generate_series(1, p.pronargs - 3 * (t.name = 'enqueue')::integer) n) end as call
     from (values
       ('record', 'return %s ->> 0'), ('lock_key', 'return %s ->> 0'),
         ('cancel_job', 'return %s ->> 0'),
@@ -162,6 +164,7 @@ begin
       ('delete_schedule', 'return %s ->> 0'),
       ('list_schedules', 'return query select * from jsonb_to_recordset(%s) r%s'),
       ('job_log', 'return query select * from jsonb_to_recordset(%s) r%s'),
+      ('job_details', 'return query select * from jsonb_to_recordset(%s) r%s'),
       ('job_status', 'return query select * from jsonb_to_recordset(%s) r%s'),
       ('group_status', 'return query select * from jsonb_to_recordset(%s) r%s')) t(name, body)
     join pg_proc p on p.proname = t.name and p.pronamespace = {schema_literal}::regnamespace

@@ -62,7 +62,6 @@ begin
       and (j.lane_id = own.lane_id and j.place > own.place) is not true
       and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id));
 
-  perform set_config('postrider.replacing', 'on', true);
   for replaced in
     select j.id from {schema}.job j
     where j.id = any(others) and {schema}.unique_state(j.id, j.state) = 'pending'
@@ -70,9 +69,8 @@ begin
     for no key update skip locked
   loop
     update {schema}.job j set last_error = format('replaced by job %s', own.id) where j.id = replaced;
-    perform {schema}.cancel_enqueued(replaced, null);
+    perform {schema}.cancel_enqueued(replaced, 'replaced', null);
   end loop;
-  perform set_config('postrider.replacing', 'off', true);
 
   select min(j.id) into predecessor from {schema}.job j where j.id = any(others);
   update {schema}.job j set behind_job_id = predecessor

@@ -308,13 +308,16 @@ $$;
 -- - `batch_position`: Omit it. It is only for `enqueue_many`.
 -- - `headers`: An object of strings for the handler, such as a `traceparent`, with the limits of an
 --   event's. Pass it by name.
+-- - `expires_at`, `expires_after`: The deadline for the job's start, as a time or as a span of up
+--   to a year from when it is due. After it, the job is discarded. Pass them by name.
 create or replace function {schema}.enqueue(
   kind text, arguments jsonb default '{}', run_at timestamptz default null,
   delay interval default null, priority text default null, max_attempts integer default null,
   tenant text default '', key text default null, unique_by text[] default null,
   unique_states text[] default '{pending}', unique_for interval default null,
   debounce interval default null, debounce_max interval default null,
-  batch_position integer default null, headers jsonb default null, out job_id bigint,
+  batch_position integer default null, headers jsonb default null,
+  expires_at timestamptz default null, expires_after interval default null, out job_id bigint,
   out result text)
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -348,10 +351,14 @@ begin
 
   -- Typical jobs pass in one expression; each extra one would slow down every job.
   if (num_nonnulls(run_at, delay, priority, max_attempts, key, unique_by, unique_for, debounce,
-      debounce_max) = 0 and tenant = '' and {schema}.is_short(arguments))
+      debounce_max, expires_at, expires_after) = 0 and tenant = '' and {schema}.is_short(arguments))
       is not true then
     due := {schema}.checked_due_at(arguments, run_at, delay, priority, max_attempts, tenant, key,
       unique_by, unique_states, unique_for, debounce, debounce_max, batch_position, at);
+
+    if expires_at is not null or expires_after is not null then
+      perform {schema}.check_expiry(expires_at, expires_after, run_at, batch_position);
+    end if;
   end if;
 
   -- The outer test spares a job without headers the setup of the inner expression.
@@ -389,6 +396,8 @@ begin
       where j.id = standing and {schema}.unique_state(j.id, j.state) = 'pending';
     if found then
       enqueue.result := 'replaced';
+      perform {schema}.set_expiry(standing, expires_at, expires_after)
+        where expires_at is not null or expires_after is not null;
       {call_lanes(jobs => (select * from {schema}.job j where j.id = standing))};
     end if;
 
@@ -422,7 +431,7 @@ begin
     lane_id => lane,
     place => case when found_kind.lane_on_failure is not null then enqueue.job_id end)};
 
-  if lane is not null or debounce is not null then
+  if num_nonnulls(lane, debounce, expires_at, expires_after) > 0 then
     if lane is not null then
       {call_lanes(
         jobs => (select found_kind.id as subscription_id, lane as lane_id),
@@ -433,6 +442,10 @@ begin
       update {schema}.job j
         set debounced_by = unique_by, debounced_at = clock_timestamp(), is_awaited = true
         where j.id = enqueue.job_id;
+    end if;
+
+    if expires_at is not null or expires_after is not null then
+      perform {schema}.set_expiry(enqueue.job_id, expires_at, expires_after);
     end if;
   end if;
 
@@ -517,13 +530,8 @@ $$;
 -- Enqueues a batch element with `enqueue`.
 create or replace function {schema}.enqueue_element(
   job jsonb, batch_position integer, out job_id bigint, out result text) language plpgsql as $$
-declare
-  expires boolean := coalesce(job ->> 'expires_at', job ->> 'expires_after') is not null;
 begin
   perform {schema}.check_job(job, batch_position);
-  if expires then
-    perform {schema}.check_expiry(job, batch_position);
-  end if;
 
   select e.job_id, e.result into enqueue_element.job_id, enqueue_element.result
   from {schema}.enqueue(job ->> 'kind', coalesce(job -> 'arguments', '{}'),
@@ -532,10 +540,7 @@ begin
     {schema}.texts_of(job -> 'unique_by'),
     coalesce({schema}.texts_of(job -> 'unique_states'), '{pending}'),
     (job ->> 'unique_for')::interval, (job ->> 'debounce')::interval,
-    (job ->> 'debounce_max')::interval, batch_position, nullif(job -> 'headers', 'null')) e;
-
-  if expires and result <> 'exists' then
-    perform {schema}.set_expiry(job_id, job);
-  end if;
+    (job ->> 'debounce_max')::interval, batch_position, nullif(job -> 'headers', 'null'),
+    (job ->> 'expires_at')::timestamptz, (job ->> 'expires_after')::interval) e;
 end
 $$;

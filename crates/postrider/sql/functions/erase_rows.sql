@@ -67,7 +67,7 @@ begin
       table => job_history,
       table_name => 'job_history',
       columns => j.subscription_id, j.key, j.arguments,
-        not {schema}.is_moved_job(j.state, j.last_error)
+        {reason_of(job => j)} is distinct from 'moved'
           and (j.output is not null or j.last_error <> '[erased]' or j.attempt > 1
             or (select true from {schema}.job_step s where s.job_id = j.id limit 1)),
       after_id => after,
@@ -247,7 +247,7 @@ begin
     on conflict on constraint a_step_is_stored_once do update
       set cancel_event_id = excluded.cancel_event_id where s.cancel_event_id is null;
 
-  update {schema}.job j set cancel_requested_at = now()
+  update {schema}.job j set cancel_requested_at = now(), end_reason = 'erased'
     where j.id = any(held) and j.state = 'running';
 
   with gone as (
@@ -257,6 +257,7 @@ begin
     jobs => gone,
     state => 'cancelled',
     at => now(),
+    reason => 'erased',
     error => coalesce(j.last_error, 'cancelled by an erasure'))}
   select jsonb_build_object('cancelled_jobs', cardinality(held)) into counts;
 
@@ -379,7 +380,8 @@ end
 $$;
 
 -- Clears or deletes the selected finished jobs, their attempts and steps, and the copies of their
--- results. The error `[erased]` keeps a job from being retried.
+-- results. The reason `erased` keeps a job from being retried, as the error `[erased]` does for
+-- version 0.3.0.
 create or replace function {schema}.erase_finished(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -431,6 +433,7 @@ begin
     update {schema}.job_history h
       set output = null, headers = null, arguments = case when h.arguments is not null
         then 'null'::jsonb end,
+        end_reason = case when h.state <> 'completed' then 'erased'::{schema}.end_reason end,
         last_error = case when h.last_error is not null or h.state <> 'completed'
           then '[erased]' end
       where h.id = any(ids);

@@ -4,26 +4,25 @@
 -- a job back unstarted, so no claim needs a further condition. The deadline is cleared when a run
 -- of the job ends, because a snooze takes `attempt` back to zero.
 
--- Sets the deadline of a job that `enqueue` has inserted or replaced, from its batch element.
-create or replace function {schema}.set_expiry(job_id bigint, job jsonb) returns void
-  language plpgsql set enable_seqscan = off set jit = off as $$
+drop function if exists {schema}.set_expiry(bigint, jsonb), {schema}.check_expiry(jsonb, integer);
+
+-- Sets the deadline of a job that `enqueue` has inserted or replaced: a time, or a span from when
+-- the job is due.
+create or replace function {schema}.set_expiry(job_id bigint, deadline timestamptz, span interval)
+  returns void language plpgsql set enable_seqscan = off set jit = off as $$
 begin
   update {schema}.job j
-    set start_by = coalesce(
-      (job ->> 'expires_at')::timestamptz,
-      (job ->> 'expires_after')::interval + case
-        when j.due_at > {schema}.tenant_horizon() then j.due_at - {schema}.tenant_delay()
-        else greatest(j.due_at, j.created_at) end)
+    set start_by = coalesce(deadline, span + case
+      when j.due_at > {schema}.tenant_horizon() then j.due_at - {schema}.tenant_delay()
+      else greatest(j.due_at, j.created_at) end)
     where j.id = job_id;
 end
 $$;
 
--- Rejects the deadline of a batch element that is out of range, or that its job could never meet.
-create or replace function {schema}.check_expiry(job jsonb, batch_position integer) returns void
+-- Rejects a deadline that is out of range, or that its job could never meet.
+create or replace function {schema}.check_expiry(
+  deadline timestamptz, span interval, run_at timestamptz, batch_position integer) returns void
   language plpgsql as $$
-declare
-  deadline timestamptz := job ->> 'expires_at';
-  span interval := job ->> 'expires_after';
 begin
   if deadline is not null and span is not null then
     perform {schema}.refuse('PR002', 'expires_at',
@@ -35,7 +34,7 @@ begin
   elsif not deadline between now() - interval '100 years' and now() + interval '100 years' then
     perform {schema}.refuse('PR002', 'expires_at', 'expires_at: is more than a hundred years away',
       null, batch_position);
-  elsif deadline <= (job ->> 'run_at')::timestamptz then
+  elsif deadline <= run_at then
     perform {schema}.refuse('PR002', 'expires_at', 'expires_at: is not after run_at',
       'To count from the time when the job is due, use expires_after.', batch_position);
   end if;
@@ -87,6 +86,7 @@ begin
     jobs => gone,
     state => 'discarded',
     at => at,
+    reason => 'expired',
     error => 'expired before it started')}
   select overdue into overdue;
 

@@ -45,7 +45,12 @@ begin
     returning j.*
   ),
 
-  {end_pending_jobs(jobs => gone, state => 'discarded', at => now(), error => j.last_error)}
+  {end_pending_jobs(
+    jobs => gone,
+    state => 'discarded',
+    at => now(),
+    reason => 'failed',
+    error => j.last_error)}
 
   select array_agg(g.id) into discarded from gone g;
 

@@ -28,8 +28,8 @@ $$;
 
 -- Public API: checks many jobs in one call, as the libraries do for their waiters. Returns the
 -- `answers` to the requests that have news, and `is_cut` if it has stopped at about 4 MB. An answer
--- has the `place` of its request, from 0, and the job's `state`, `output`, `error` and log
--- `entries`. Its `state` is null if there is no such job.
+-- has the `place` of its request, from 0, and the job's `state`, `output`, `error`, `reason` and
+-- log `entries`. Its `state` is null if there is no such job.
 --
 -- - `requests`: An array of objects with `job_id`, `tenant` and `kind`, and with `after` to read
 --   the log.
@@ -68,7 +68,7 @@ begin
     order by r.place
   loop
     -- The state is read first, so the log of a job that has ended is complete.
-    select * into status from {schema}.job_status(request.job_id, request.tenant, request.kind);
+    select * into status from {schema}.job_details(request.job_id, request.tenant, request.kind);
     entries := case when request.after is not null then (
       select json_agg(e order by e.number)
       from {schema}.job_log(request.job_id, request.after, request.tenant, request.kind) e) end;
@@ -76,7 +76,7 @@ begin
 
     answer := json_build_object('place', request.place - 1, 'state', status.state,
       'output', case when request.after is null then status.output end, 'error', status.error,
-      'entries', entries);
+      'reason', status.reason, 'entries', entries);
     answers := answers || answer;
     bytes := bytes + pg_column_size(answer);
     exit when bytes > bytes_max;

@@ -8,7 +8,7 @@ create or replace function {schema}.cancel_members(g {schema}.job_group) returns
   language plpgsql as $$
 declare
   members_max constant integer := 1000;
-  reason text := case when starts_with(g.type, 'postrider.')
+  words text := case when starts_with(g.type, 'postrider.')
     then 'cancelled with its parent or group' else 'cancelled with its group' end;
   cancelled integer;
   member bigint;
@@ -29,7 +29,7 @@ begin
     perform from {schema}.job j where j.id = member for update skip locked;
     if found then
       perform set_config('postrider.cancelled', (cancelled + 1)::text, true);
-      perform {schema}.cancel_enqueued(member, reason);
+      perform {schema}.cancel_enqueued(member, 'cancelled', words);
     else
       first_left := least(first_left, member);
     end if;

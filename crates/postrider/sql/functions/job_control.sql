@@ -3,45 +3,73 @@
 
 -- Public API: returns the state of an enqueued job of this tenant, and of this kind if one is
 -- given, or no row if there is no such job. `progress` is the last value that its handler reported,
--- and `waits_in` names the step in which it sleeps or waits.
-create or replace function {schema}.job_status(
+-- and `waits_in` names the step in which it sleeps or waits. `reason` says why a discarded or
+-- cancelled job has ended, or how the last attempt of a pending one did. `due_at` is when a
+-- pending job is due, which for a wait is its timeout. `expires_at` is the deadline of a job that
+-- has not started.
+create or replace function {schema}.job_details(
   job_id bigint, tenant text default '', kind text default null)
   returns table (state text, attempt integer, progress jsonb, waits_in text, output jsonb,
-    error text)
+    error text, reason text, due_at timestamptz, expires_at timestamptz)
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
   return query
   select j.state::text, j.attempt, (select p.output from {schema}.job_step p
-    where p.job_id = job_status.job_id and p.name = ''),
+    where p.job_id = job_details.job_id and p.name = ''),
     (select w.name::text collate "default" from {schema}.job_step w
-      where w.job_id = job_status.job_id and w.finished_at is null and j.state = 'pending'
+      where w.job_id = job_details.job_id and w.finished_at is null and j.state = 'pending'
         and w.kind is distinct from 'failure'
       order by w.started_at desc limit 1),
-    j.output, case when j.state <> 'completed' then j.last_error end
+    j.output, case when j.state <> 'completed' then j.last_error end,
+    ({reason_of(job => j)})::text,
+    case
+      when j.state <> 'pending' then null
+      -- A tenant's move holds a job by postponing it.
+      when j.due_at > {schema}.tenant_horizon() then j.due_at - {schema}.tenant_delay()
+      else j.due_at
+    end,
+    case when j.attempt = 0 then j.start_by end
   from (
-    select u.subscription_id, u.tenant, u.state, u.attempt, null::jsonb as output, u.last_error
-    from {schema}.job u where u.id = job_status.job_id
+    select u.subscription_id, u.tenant, u.state, u.attempt, null::jsonb as output, u.last_error,
+      u.end_reason, u.due_at, u.start_by
+    from {schema}.job u where u.id = job_details.job_id
     union all
-    select h.subscription_id, h.tenant, h.state, h.attempt, h.output, h.last_error
-    from {schema}.job_history h where h.id = job_status.job_id limit 1) j
+    select h.subscription_id, h.tenant, h.state, h.attempt, h.output, h.last_error, h.end_reason,
+      null, null
+    from {schema}.job_history h where h.id = job_details.job_id limit 1) j
   join {schema}.subscription s on s.id = j.subscription_id
-  where j.tenant = job_status.tenant and s.source = 'enqueue' and not {schema}.is_own(s.name)
+  where j.tenant = job_details.tenant and s.source = 'enqueue' and not {schema}.is_own(s.name)
     and (kind is null or s.name = kind or kind = any(s.former_names));
 end
 $$;
 
--- Cancels a pending job, or asks a running one to stop. It must not be in a batch. Returns its
--- previous state, and a pending job's lane. No row: the job is finished or does not exist.
-create or replace function {schema}.cancel_unfinished(job_id bigint, reason text, at timestamptz)
+-- Public API: returns the first six columns of `job_details`.
+create or replace function {schema}.job_status(
+  job_id bigint, tenant text default '', kind text default null)
+  returns table (state text, attempt integer, progress jsonb, waits_in text, output jsonb,
+    error text)
+  language plpgsql stable security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  return query
+  select d.state, d.attempt, d.progress, d.waits_in, d.output, d.error
+  from {schema}.job_details(job_id, tenant, kind) d;
+end
+$$;
+
+-- Cancels a pending job, or asks a running one to stop. It must not be in a batch. `words` are the
+-- error of a job that has none. Returns its previous state, and a pending job's lane. No row: the
+-- job is finished or does not exist.
+create or replace function {schema}.cancel_or_stop(
+  job_id bigint, why {schema}.end_reason, words text, at timestamptz)
   returns table (was text, lane_id bigint) language plpgsql as $$
 declare
   g {schema}.job;
 begin
   select * into g from {schema}.job j where j.id = job_id for no key update;
   if g.state = 'running' then
-    update {schema}.job j set cancel_requested_at = coalesce(j.cancel_requested_at, now())
-      where j.id = job_id;
+    update {schema}.job j set cancel_requested_at = now(), end_reason = why
+      where j.id = job_id and j.cancel_requested_at is null;
     return query select 'running', null::bigint;
   elsif g.state = 'pending' then
     delete from {schema}.job j where j.id = job_id;
@@ -50,19 +78,22 @@ begin
       jobs => (select g.*),
       state => 'cancelled',
       at => at,
-      error => coalesce(j.last_error, reason))}
+      reason => why,
+      error => coalesce(j.last_error, words))}
     select 'pending', g.lane_id;
   end if;
 end
 $$;
 
--- Like `cancel_unfinished`, and releases the lane that the job blocks. Returns its previous state.
-create or replace function {schema}.cancel_enqueued(job_id bigint, reason text) returns text
-  language plpgsql as $$
+drop function if exists {schema}.cancel_enqueued(bigint, text);
+
+-- Like `cancel_or_stop`, and releases the lane that the job blocks. Returns its previous state.
+create or replace function {schema}.cancel_enqueued(
+  job_id bigint, why {schema}.end_reason, words text) returns text language plpgsql as $$
 declare
   c record;
 begin
-  select * into c from {schema}.cancel_unfinished(job_id, reason, clock_timestamp());
+  select * into c from {schema}.cancel_or_stop(job_id, why, words, clock_timestamp());
   update {schema}.lane l
     set held = null, held_reason = null, held_at = null, held_job_id = null, version = l.version + 1
     where l.id = c.lane_id and l.held = 'blocked' and l.held_job_id = job_id;
@@ -70,17 +101,39 @@ begin
 end
 $$;
 
--- Public API: cancels a job that `job_status` finds, in the caller's transaction. Returns
+-- Marks a job that has failed for good as skipped. It has the owner's rights, because no role may
+-- change the history.
+create or replace function {schema}.skip_parked_job(job_id bigint) returns void
+  language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  update {schema}.job_discarded h set end_reason = 'skipped'
+    where h.id = job_id and {reason_of(job => h)} <> 'erased';
+end
+$$;
+
+-- Adds an attempt to the total of failed ones, unless it is a copy that a tenant's move has made.
+create or replace function {schema}.count_failure() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  if current_setting('postrider.moving', true) is distinct from 'on' then
+    perform nextval('{schema_in_literal}.failure_count');
+  end if;
+  return null;
+end
+$$;
+
+-- Public API: cancels a job that `job_details` finds, in the caller's transaction. Returns
 -- `cancelled`, `asked_to_stop` for a running job, `already_finished` or `not_found`.
 create or replace function {schema}.cancel_job(
   job_id bigint, tenant text default '', kind text default null)
   returns text language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  if not exists (select from {schema}.job_status(job_id, tenant, kind)) then
+  if not exists (select from {schema}.job_details(job_id, tenant, kind)) then
     return 'not_found';
   end if;
-  return case {schema}.cancel_enqueued(job_id, 'cancelled by the application')
+  return case {schema}.cancel_enqueued(job_id, 'cancelled', 'cancelled by the application')
     when 'pending' then 'cancelled' when 'running' then 'asked_to_stop' else 'already_finished' end;
 end
 $$;
@@ -150,7 +203,7 @@ begin
   recorded := {schema}.record_own(s.type, coalesce(e.subject, j.key, 'job:' || j.id),
     coalesce(e.key, j.key, 'job:' || j.id), j.tenant, coalesce(e.data, j.arguments), e.body,
     e.content_type,
-    case when is_cancelled
+    jsonb_build_object('postrider-reason', {reason_of(job => j)}) || case when is_cancelled
       then jsonb_build_object(
         'postrider-cancelled-job', j.id::text,
         'postrider-cancelled-from', s.name,
@@ -230,11 +283,11 @@ begin
   end loop;
 
   -- A delivery whose filter failed has never run. An erasure must not spread the payload. A
-  -- debounced job that is replaced leaves its work to the newer one.
+  -- job that is replaced leaves its work to the newer one.
   if (case new.state
       when 'discarded' then new.started_at is not null or new.origin = 'enqueue'
       else current_setting('postrider.erasing', true) is distinct from 'on'
-        and current_setting('postrider.replacing', true) is distinct from 'on' end) then
+        and new.end_reason is distinct from 'replaced' end) then
     perform {schema}.record_end_event(row(new.*)::{schema}.job_history);
   end if;
   return null;

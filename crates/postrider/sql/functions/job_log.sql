@@ -110,7 +110,7 @@ begin
 end
 $$;
 
--- Public API: returns the next entries of the log of a job that `job_status` finds, after the number
+-- Public API: returns the next entries of the log of a job that `job_details` finds, after the number
 -- `after`. That is up to 1,000 entries or about 256 KiB. `level` is null unless a logger wrote the
 -- entry. One without a `value` stands for the entries that were `dropped` there.
 create or replace function {schema}.job_log(
@@ -120,7 +120,7 @@ create or replace function {schema}.job_log(
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  if exists (select from {schema}.job_status(job_id, tenant, kind)) then
+  if exists (select from {schema}.job_details(job_id, tenant, kind)) then
     return query {log_page(job_id => job_log.job_id, after => coalesce(after, 0))};
   end if;
 end

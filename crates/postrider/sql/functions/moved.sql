@@ -73,7 +73,8 @@ begin
     left join pg_attribute a on a.attrelid = d.refobjid and a.attnum = d.refobjsubid
     where s.relnamespace = {schema_literal}::regnamespace and s.relkind = 'S'
       -- Skips the sequences that are not compared with stored ids.
-      and s.relname not in ('batched_count', 'inbox_floor', 'lease_token_seq', 'watch_id_seq')
+      and s.relname not in (
+        'batched_count', 'failure_count', 'inbox_floor', 'lease_token_seq', 'watch_id_seq')
     order by s.relname
   loop
     sequence := owner.sequence;

@@ -8,7 +8,7 @@
 create or replace function {schema}.tenant_history_moves(h {schema}.job_history) returns boolean
   language sql stable as $$
   select {can_move(row => h)}
-    and not {schema}.is_moved_job(h.state, h.last_error)
+    and {reason_of(job => h)} is distinct from 'moved'
     and {schema}.tenant_subscription_moves(h.subscription_id)
 $$;
 

@@ -6,7 +6,7 @@ create or replace function {schema}.refuse_moved_job() returns trigger
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  if {schema}.is_moved_job(old.state, old.last_error) and exists (
+  if ({reason_of(job => old)}) = 'moved' and exists (
       select from {schema}.job j where j.id = old.id) then
     raise object_not_in_prerequisite_state
       using message = format('job %s has %s', old.id, old.last_error),

@@ -60,11 +60,7 @@ create or replace function {schema}.tenant_job_moves(j {schema}.job, moving text
     and {schema}.tenant_subscription_moves(j.subscription_id)
 $$;
 
--- Returns whether a finished job only says where its original has moved.
-create or replace function {schema}.is_moved_job(state {schema}.job_state, last_error text)
-  returns boolean language sql immutable as $$
-  select (state = 'cancelled' and last_error ~ '^moved to [^ ]+:[0-9]+$') is true
-$$;
+drop function if exists {schema}.is_moved_job({schema}.job_state, text);
 
 create or replace function {schema}.tenant_held_jobs() returns setof {schema}.job
   language sql stable as $$

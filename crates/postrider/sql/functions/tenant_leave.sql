@@ -25,7 +25,7 @@ begin
     returning j.id)
   select array_agg(e.id) into ids from emptied e;
 
-  perform {schema}.cancel_unfinished(id, null, now()) from unnest(ids) id;
+  perform {schema}.cancel_or_stop(id, 'moved', null, now()) from unnest(ids) id;
   perform {schema}.tenant_delete_job_parts(ids);
   return null;
 end
@@ -126,8 +126,8 @@ declare
   ids bigint[];
 begin
   select * into last, ids from {schema}.tenant_window(m, 'job');
-  perform {schema}.cancel_unfinished(j.id, 'its tenant has moved, and its recipient is deleted',
-    now())
+  perform {schema}.cancel_or_stop(
+    j.id, 'deleted', 'its tenant has moved, and its recipient is deleted', now())
     from {schema}.job j
     where j.id = any(ids) and j.event_seq is not null and {can_move(row => j)};
 end

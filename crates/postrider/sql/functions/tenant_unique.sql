@@ -196,7 +196,8 @@ begin
 
     -- A claim without states has no job: a timer's row has lost its time.
     if claim.states = '{}' then
-      perform {schema}.cancel_waiting_jobs(u.job_id || u.earlier_job_ids, 'its row has changed')
+      perform {schema}.cancel_waiting_jobs(
+        u.job_id || u.earlier_job_ids, 'obsolete', 'its row has changed')
         from {schema}.unique_key u where u.hash = claim.portable_hash;
       continue;
     end if;

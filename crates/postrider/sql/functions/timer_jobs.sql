@@ -76,17 +76,19 @@ begin
 end
 $$;
 
--- Cancels the waiting ones of some jobs, and returns how many they were. The reason replaces the
--- error of an earlier attempt, because `timer_cover` tells by it who has cancelled a job.
-create or replace function {schema}.cancel_waiting_jobs(ids bigint[], reason text) returns integer
-  language plpgsql as $$
+drop function if exists {schema}.cancel_waiting_jobs(bigint[], text);
+
+-- Cancels the waiting ones of some jobs, and returns how many they were. `words` replace the error
+-- of an earlier attempt.
+create or replace function {schema}.cancel_waiting_jobs(
+  ids bigint[], why {schema}.end_reason, words text) returns integer language plpgsql as $$
 declare
   waiting bigint[] := {schema}.lock_waiting_jobs(ids);
   one bigint;
 begin
   foreach one in array waiting loop
-    update {schema}.job j set last_error = reason where j.id = one and j.last_error is not null;
-    perform {schema}.cancel_enqueued(one, reason);
+    update {schema}.job j set last_error = words where j.id = one and j.last_error is not null;
+    perform {schema}.cancel_enqueued(one, why, words);
   end loop;
   return cardinality(waiting);
 end
@@ -118,7 +120,7 @@ begin
         '{}', true);
   end if;
 
-  return {schema}.cancel_waiting_jobs(ids, reason) > 0;
+  return {schema}.cancel_waiting_jobs(ids, 'obsolete', reason) > 0;
 end
 $$;
 
@@ -135,7 +137,7 @@ declare
       and {schema}.unique_state(j.id, j.state) = 'pending'
     limit jobs_max);
 begin
-  perform {schema}.cancel_waiting_jobs(ids, reason);
+  perform {schema}.cancel_waiting_jobs(ids, 'obsolete', reason);
   return cardinality(ids);
 end
 $$;
@@ -253,9 +255,8 @@ begin
 
     -- These jobs leave their work to the new one, so they get no cancel event.
     if ids is not null then
-      perform set_config('postrider.replacing', 'on', true);
-      needs_job := {schema}.cancel_waiting_jobs(ids, 'its row has changed') > 0 or needs_job;
-      perform set_config('postrider.replacing', 'off', true);
+      needs_job :=
+        {schema}.cancel_waiting_jobs(ids, 'replaced', 'its row has changed') > 0 or needs_job;
     end if;
 
     if not needs_job then
@@ -315,7 +316,7 @@ begin
     has_had_job := coalesce(unfinished.headers -> 'postrider-timer' = followed -> 'time', (
       -- An erasure removes the headers.
       select (h.headers is null or h.headers -> 'postrider-timer' = followed -> 'time')
-        and (h.state <> 'cancelled' or h.last_error !~ '^its (row|table|timer) ')
+        and (h.state <> 'cancelled' or {reason_of(job => h)} not in ('obsolete', 'replaced'))
       from {schema}.job_history h where h.id = newest_id limit 1), false);
   end if;
 

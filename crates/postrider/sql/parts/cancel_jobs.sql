@@ -44,6 +44,7 @@ asked as (
   jobs => gone,
   state => 'cancelled',
   at => {now},
+  reason => 'cancelled',
   error => coalesce(j.last_error, 'cancelled by a person'))}
 
 select max(l.id) as last_id, count(*) as looked_at,

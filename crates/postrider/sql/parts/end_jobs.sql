@@ -9,6 +9,7 @@
 --   {jobs}                                 the deleted rows
 --   {state}                                'completed', 'discarded' or 'cancelled'
 --   {at}                                   when the jobs ended
+--   {reason} = null                        why they ended, unless they completed
 --   {error} = j.last_error
 --   {output} = null
 --   {session} = null                       the session that ran the job
@@ -21,11 +22,11 @@
 insert into {schema}.job_history (
   id, event_seq, event_occurred_at, tenant,
   {kept_columns},
-  state, finished_at, last_error, output, session_id, started_at,
+  state, finished_at, end_reason, last_error, output, session_id, started_at,
   attempt, extra_attempts, attempts_before, batch_size, batch)
 select j.id, j.event_seq, j.event_occurred_at, j.tenant,
   {kept_columns},
-  {state}, {at}, {error}, {output}, {session}, {started_at},
+  {state}, {at}, {reason}, {error}, {output}, {session}, {started_at},
   {attempt}, j.extra_attempts, {attempts_before},
   case when {whole_batches} then j.batch_size end,
   case when {whole_batches} then j.batch end

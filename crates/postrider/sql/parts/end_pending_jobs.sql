@@ -2,10 +2,11 @@
 -- the next jobs there get a turn.
 --
 -- Takes:
---   {jobs}   a table with the deleted rows
---   {state}  'discarded' or 'cancelled'
---   {at}     when the jobs ended
---   {error}  why, as an expression over those rows, which are `j`
+--   {jobs}    a table with the deleted rows
+--   {state}   'discarded' or 'cancelled'
+--   {at}      when the jobs ended
+--   {reason}  why
+--   {error}   why in words, as an expression over those rows, which are `j`
 --
 -- Gives the CTEs `called` and `kept`, which return nothing.
 called as (
@@ -13,5 +14,5 @@ called as (
 ),
 
 kept as (
-  {end_jobs(jobs => {jobs}, state => {state}, at => {at}, error => {error})}
+  {end_jobs(jobs => {jobs}, state => {state}, at => {at}, reason => {reason}, error => {error})}
 )

@@ -19,6 +19,7 @@
 --   :arguments_text  text         text in the arguments, ignoring case
 --   :arguments_json  text         JSON that the arguments contain
 --   :error           text         text in the error, ignoring case
+--   :reasons         text[]       why the job or its last attempt has ended
 --   :only_waiting    boolean      only jobs that a step has suspended; never null
 --   :no_children     boolean      only jobs that no step has started
 --   :since           timestamptz  the earliest end, or creation of an unfinished job
@@ -77,4 +78,5 @@ and (:no_children is not true
 and (:arguments_text is null
   or position(lower(:arguments_text) in lower({job}.arguments::text)) > 0)
 and (:arguments_json is null or {job}.arguments @> :arguments_json::jsonb)
+and (:reasons is null or ({reason_of(job => {job})})::text = any(:reasons))
 and (:error is null or position(lower(:error) in lower({job}.last_error)) > 0)

@@ -71,7 +71,7 @@ batched as (
     cross join {schema}.members(b.batch) m) j
   where j.id > j.row_id
     and :due is distinct from 'later'
-    and num_nonnulls(:arguments_text, :arguments_json, :error) = 0
+    and num_nonnulls(:arguments_text, :arguments_json, :error, :reasons) = 0
     and {job_filter(job => j)}
   order by j.row_id desc
   limit :rows_max + 1000

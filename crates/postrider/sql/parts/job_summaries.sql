@@ -13,6 +13,7 @@ select p.id, p.state::text as state,
   p.created_at, p.due_at, p.started_at, p.finished_at, p.cancel_requested_at, p.event_seq,
   p.event_occurred_at, e.id as event_id, e.type as event_type, e.subject, p.last_error, p.output,
   p.arguments, p.key, p.tick_at,
+  ({reason_of(job => p)})::text as reason,
   coalesce(o.name, p.session_id::text) as worker
 from {jobs} p
 join {schema}.subscription s on s.id = p.subscription_id

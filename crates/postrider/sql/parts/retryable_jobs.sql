@@ -1,8 +1,10 @@
--- Finds the finished jobs that can be retried: discarded or cancelled, not erased or moved, and
--- with their event and subscription still present.
+-- Finds the finished jobs that a bulk retry takes: discarded or cancelled, not erased or moved, and
+-- with their event and subscription still present. It takes one that `is_left_out` only by its id.
 --
 -- Takes:
---   {jobs}  a table with the `id` of each job to check
+--   {jobs}      a table with the `id` of each job to check
+--   {error}     the text that the retry searches for, or null
+--   {is_by_id}  whether the operator has named these jobs
 --
 -- Gives a query with the column `id`.
 select h.id
@@ -10,7 +12,7 @@ from {schema}.job_history h
 join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
 where h.id = any(array(select id from {jobs}))
   and h.state in ('discarded', 'cancelled')
-  and h.last_error is distinct from '[erased]'
-  and (h.state = 'cancelled' and h.last_error ~ '^moved to [^ ]+:[0-9]+$') is not true
+  and {reason_of(job => h)} not in ('erased', 'moved')
+  and ({is_by_id} or not {is_left_out(job => h, error => {error})})
   and (h.event_seq is null
     or exists (select from {schema}.event_at(h.event_seq, h.event_occurred_at) e))

@@ -154,7 +154,7 @@ impl Admin {
                 continue;
             }
             for id in &ids {
-                let range = IdRange::only(*id);
+                let range = IdRange { is_by_id: true, ..IdRange::only(*id) };
                 let chunk = store.bulk(table, action, false, &any, &states, range).await?;
                 done.jobs += chunk.changed;
                 done.left += i64::from(!chunk.left.is_empty());
@@ -198,7 +198,7 @@ impl Admin {
 
             let mut locked = Vec::new();
             loop {
-                let range = IdRange { after: at.looked_up_to, up_to: at.last_id };
+                let range = IdRange { after: at.looked_up_to, up_to: at.last_id, is_by_id: false };
                 let chunk =
                     store.bulk(table, action, dry_run, selection, &state_names, range).await?;
                 at.jobs += chunk.changed;

@@ -363,8 +363,8 @@ impl Endpoints {
         let endpoint = self.get(id).await?;
         let store = self.acting("endpoint.delete", id);
         store.delete_endpoint(id, self.tenant.as_deref()).await?;
-        let reason = "the endpoint was deleted";
-        store.discard_deliveries(id, &endpoint.tenant, reason).await
+        let error = "the endpoint was deleted";
+        store.discard_deliveries(id, &endpoint.tenant, crate::EndReason::Deleted, error).await
     }
 
     /// Sends a signed test message immediately and returns the result. No event or delivery is

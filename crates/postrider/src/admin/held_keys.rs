@@ -9,10 +9,10 @@ use time::OffsetDateTime;
 use super::Admin;
 use crate::fields::limits::{KEY_BYTES_MAX, REASON_BYTES_MAX, TENANT_BYTES_MAX, check_length};
 use crate::model::count::Count;
-use crate::model::job::Retried;
+use crate::model::job::{JobView, Retried};
 use crate::model::page::{PAGE_MAX, PageAfter, check_limit};
 use crate::store::{HeldLane, LaneName, Store};
-use crate::{Error, ErrorKind, Invalid, JobState, Rate};
+use crate::{EndReason, Error, ErrorKind, Invalid, JobState, Rate};
 
 /// Identifies a lane of a subscription: the jobs of a tenant, of one of its keys, or all jobs.
 /// Fields that the subscription does not group its lanes by are ignored.
@@ -123,7 +123,7 @@ fn parse_cursor(text: &str) -> Result<(OffsetDateTime, i64), Error> {
 pub enum Release {
     /// Retry the delivery before all others of its key.
     Retry,
-    /// Continue without the delivery; it can still be retried later.
+    /// Continue without the delivery. It then raises no alert, and is retried only by its id.
     Skip,
 }
 
@@ -267,8 +267,10 @@ impl Admin {
             match release {
                 Release::Retry => retry_failed(&store, job).await?,
                 // A parked job has ended already.
-                Release::Skip if Held::parse(&held.was) == Held::Parked => {}
-                Release::Skip => _ = store.cancel_job(job, "cancelled by a person").await?,
+                Release::Skip if Held::parse(&held.was) == Held::Parked => {
+                    store.skip_parked_job(job).await?;
+                }
+                Release::Skip => _ = store.cancel_job(job, EndReason::Skipped).await?,
             }
         }
 
@@ -279,6 +281,25 @@ impl Admin {
             was: Held::parse(&held.was),
             retried: failed.filter(|_| release == Release::Retry),
             skipped: failed.filter(|_| release == Release::Skip),
+        })
+    }
+
+    /// Returns what an operator should know after a release: the risks of its retry, or that the
+    /// skipped job may complete after all.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn release_warning(&self, released: &KeyReleased) -> Result<Option<String>, Error> {
+        let Some(job) = released.skipped else {
+            return self.retry_warning(released.retried.as_slice()).await;
+        };
+
+        Ok(match self.store.find_job(job).await?.map(|found| found.summary.state) {
+            Some(JobView::Running) => Some(format!(
+                "job {job} is running and was asked to stop; it is skipped unless it completes first"
+            )),
+            Some(JobView::Completed) => Some(format!("job {job} completed before it was skipped")),
+            _ => None,
         })
     }
 

@@ -21,7 +21,7 @@ use crate::model::job_search::{ErrorGroups, JobSearch, JobTotals, StateCount};
 use crate::model::page::{Page, check_limit};
 use crate::model::step::{JobStep, JobSteps};
 use crate::store::FoundJob;
-use crate::{Awaited, Error, JobEnd, JobState, LogPage};
+use crate::{Awaited, EndReason, Error, JobEnd, JobState, LogPage};
 
 /// How often to check whether a job has finished.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -53,7 +53,8 @@ impl Admin {
     }
 
     /// Groups the errors of the newest 1,000 matching jobs, and returns up to `filter.limit`
-    /// groups. The state defaults to discarded.
+    /// groups. The state defaults to discarded. Unless the search has a reason, it leaves out the
+    /// discarded jobs that are [meant not to run](EndReason::rules_out_retry).
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a limit out of range.
@@ -65,13 +66,18 @@ impl Admin {
         check_limit(filter.limit)?;
         let filter =
             JobFilter { state: filter.state.or(Some(JobView::Discarded)), ..filter.clone() };
-        let mut groups = self.store.job_errors(&filter, search).await?;
+        let mut search = search.clone();
+        if filter.state == Some(JobView::Discarded) && search.reasons.is_empty() {
+            search.reasons.extend(EndReason::ALL.iter().filter(|reason| !reason.rules_out_retry()));
+        }
+
+        let mut groups = self.store.job_errors(&filter, &search).await?;
         groups.items.truncate(usize::try_from(filter.limit).unwrap_or(usize::MAX));
         Ok(groups)
     }
 
-    /// Groups the errors of up to 500 of a subscription's retryable or discarded jobs, however many
-    /// jobs the other subscriptions have. Other states have no groups.
+    /// Groups the errors of up to 500 of a subscription's failed jobs, retryable or discarded,
+    /// however many jobs the other subscriptions have. Other states have no groups.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -114,18 +120,36 @@ impl Admin {
         self.store.job_counts(subscription, queue, true, None).await
     }
 
-    /// Counts the running and the failed jobs as [`Admin::job_counts`] does, but no others.
+    /// Counts the due, the running and the failed jobs as [`Admin::job_counts`] does, but no others.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn job_totals(&self, subscription: Option<&str>) -> Result<JobTotals, Error> {
-        let states = [JobView::Running, JobView::Retryable, JobView::Discarded];
+        let states = [JobView::Pending, JobView::Running, JobView::Retryable, JobView::Discarded];
         let counts = self.store.job_counts(subscription, None, false, Some(&states)).await?;
         let total = |state| {
-            counts.iter().filter(|count| count.state == state).map(|count| count.jobs).sum()
+            let of_state = counts.iter().filter(|count| count.state == state);
+            of_state.map(|count| count.failed.unwrap_or(count.jobs)).sum()
         };
-        let [running, retryable, discarded] = states.map(total);
-        Ok(JobTotals { running, retryable, discarded })
+        let [due, running, retryable, discarded] = states.map(total);
+        Ok(JobTotals { due, running, retryable, discarded })
+    }
+
+    /// Returns why these jobs have ended, or how the last attempt of a pending one did, by job id.
+    /// A job that is running, has completed or has not been tried is omitted.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn job_reasons(&self, jobs: &[i64]) -> Result<HashMap<i64, EndReason>, Error> {
+        self.store.job_reasons(jobs).await
+    }
+
+    /// Counts the newest 10,000 discarded and cancelled jobs by the reason of their end.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn reason_counts(&self) -> Result<HashMap<EndReason, i64>, Error> {
+        self.store.reason_counts().await
     }
 
     /// Returns the details of a job, or `None` if it does not exist.
@@ -148,18 +172,21 @@ impl Admin {
         Ok(Some(JobDetail { summary, arguments, key, tick_at, output, attempts, event }))
     }
 
-    /// Returns a job's headers and idempotency key.
+    /// Returns a job's headers and idempotency key, and why it and its attempts have ended.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn job_context(&self, job: &JobDetail) -> Result<JobContext, Error> {
         let JobSummary { id, subscription, event_seq, .. } = &job.summary;
+        let reason = self.store.job_reasons(&[*id]).await?.remove(id);
+        let attempt_reasons = self.store.attempt_reasons(*id).await?;
         if reserved::is_reserved(subscription) {
             // Postrider's own jobs have no handler that would get a key.
-            return Ok(JobContext::default());
+            return Ok(JobContext { reason, attempt_reasons, ..JobContext::default() });
         }
 
-        let mut context = self.store.job_context(*id).await?;
+        let stored = self.store.job_context(*id).await?;
+        let mut context = JobContext { reason, attempt_reasons, ..stored };
         if event_seq.is_some() {
             let names = self.store.former_names().await?;
             let of_event =
@@ -285,7 +312,7 @@ impl Admin {
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn cancel_job(&self, id: i64) -> Result<Cancelled, Error> {
         let store = self.store.acting("job.cancel", format_args!("job/{id}"));
-        match store.cancel_job(id, "cancelled by a person").await? {
+        match store.cancel_job(id, EndReason::Cancelled).await? {
             Some(JobState::Pending) => return Ok(Cancelled::Cancelled),
             Some(_) => return Ok(Cancelled::AskedToStop),
             None => {}

@@ -2,15 +2,18 @@
 //!
 //! No change interrupts a running job.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use serde::Serialize;
 use time::OffsetDateTime;
 
+use super::reserved::is_reserved;
 use super::{Admin, ProcessState, SubscriptionInfo};
+use crate::SinkKind;
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::duration::bounded;
+use crate::model::job_search::DueJobs;
 use crate::{Error, ErrorKind, Policy};
 
 /// How often a drain checks the remaining work.
@@ -45,6 +48,8 @@ pub struct QueueStatus {
     pub subscription_names: Vec<String>,
     /// Pending jobs, whether due or not.
     pub waiting: Count,
+    /// Those of them that are due.
+    pub due: Count,
     /// Running jobs.
     pub running: Count,
     /// How long the oldest job has been due, in milliseconds; `None` when none is due.
@@ -105,11 +110,13 @@ impl Admin {
             *workers.entry(queue).or_default() += 1;
         }
 
+        let due = self.due_jobs().await?;
         let running = self.store.running_by_queue().await?;
         let statuses = self.queues().await?.into_iter().map(|queue| {
             let users = users.remove(&queue.name).unwrap_or_default();
             QueueStatus {
                 waiting: users.iter().map(|info| info.lag.waiting).sum(),
+                due: due.iter().filter(|due| due.queue == queue.name).map(|due| due.jobs).sum(),
                 running: running.get(&queue.name).copied().unwrap_or(Count::of(0)),
                 oldest_age_ms: users.iter().filter_map(|info| info.lag.oldest_age_ms).max(),
                 workers: workers.get(&queue.name).copied().unwrap_or(0),
@@ -118,6 +125,32 @@ impl Admin {
             }
         });
         Ok(statuses.collect())
+    }
+
+    /// Counts the due jobs of each subscription and job kind, sorted by name. Unlike a backlog,
+    /// they include no job that sleeps, waits or is scheduled for later.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn due_jobs(&self) -> Result<Vec<DueJobs>, Error> {
+        let stored = self.store.subscriptions().await?;
+        let counts = self.store.due_jobs(stored.iter().map(|one| one.id).collect()).await?;
+        let queues = self.queues().await?;
+        let paused = queues.iter().filter(|queue| queue.paused_at.is_some());
+        let paused: HashSet<&str> = paused.map(|queue| queue.name.as_str()).collect();
+
+        let due = stored.into_iter().map(|one| {
+            let declared = one.declared;
+            let has_handler = declared.sink == SinkKind::Handler && !is_reserved(&declared.name);
+            let is_paused = one.paused_at.is_some() || paused.contains(&*declared.policy.queue);
+            DueJobs {
+                subscription: declared.name,
+                queue: declared.policy.queue,
+                jobs: counts.get(&one.id).copied().unwrap_or(Count::of(0)),
+                is_for_workers: has_handler && !is_paused,
+            }
+        });
+        Ok(due.collect())
     }
 
     /// Sets a queue's concurrency limit across all processes, 1 to 100,000; `None` removes it. The

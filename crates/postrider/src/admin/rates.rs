@@ -28,7 +28,7 @@ pub struct Rate {
     pub enqueued_per_s: Option<f64>,
     /// Jobs completed per second.
     pub completed_per_s: Option<f64>,
-    /// Attempts per second that did not complete their job.
+    /// Attempts per second that failed, did not reach their receiver, or died with their process.
     pub failed_per_s: Option<f64>,
     /// Events waiting for fan-out at the end; an estimate above 10,000.
     pub owed: i64,
@@ -50,13 +50,15 @@ fn rates(samples: &[Sample]) -> Vec<Rate> {
             };
             let batched =
                 before.batched.zip(after.batched).map_or(0, |(was, is)| (is - was).max(0));
+            let failed =
+                before.failures.zip(after.failures).unwrap_or((before.failed, after.failed));
 
             Rate {
                 at: after.at,
                 recorded_per_s: rate(before.recorded, after.recorded),
                 enqueued_per_s: rate(before.enqueued, after.enqueued),
                 completed_per_s: rate(before.completed, after.completed + batched),
-                failed_per_s: rate(before.failed, after.failed),
+                failed_per_s: rate(failed.0, failed.1),
                 owed: after.owed,
                 owed_age_ms: after.owed_age_ms,
                 unfinished: after.unfinished,
@@ -128,7 +130,19 @@ mod tests {
         let completed = total * 3;
         let failed = 0;
         let batched = Some(total);
-        Sample { at, recorded, enqueued, completed, batched, failed, owed, owed_age_ms, unfinished }
+        let failures = Some(0);
+        Sample {
+            at,
+            recorded,
+            enqueued,
+            completed,
+            batched,
+            failed,
+            failures,
+            owed,
+            owed_age_ms,
+            unfinished,
+        }
     }
 
     #[test]
@@ -138,6 +152,15 @@ mod tests {
         assert_eq!(recorded, [Some(5.0), Some(0.0)]);
         assert_eq!(found[0].completed_per_s, Some(20.0));
         assert_eq!((found[0].owed, found[0].unfinished), (3, 7));
+    }
+
+    #[test]
+    fn attempts_that_did_not_fail_count_only_between_samples_of_an_older_release() {
+        let later = Sample { failed: 50, failures: Some(10), ..sample(10, 0) };
+        assert_eq!(rates(&[sample(0, 0), later])[0].failed_per_s, Some(1.0));
+
+        let older = Sample { failures: None, ..sample(0, 0) };
+        assert_eq!(rates(&[older, later])[0].failed_per_s, Some(5.0));
     }
 
     #[test]

@@ -6,7 +6,7 @@ use super::Admin;
 use crate::model::bulk::JobSelection;
 use crate::model::job::{JobView, Retried};
 use crate::model::retry_preview::{
-    RetryPreview, StepEffect, warning_about, warning_about_cancelled, warning_about_parents,
+    RetryPreview, StepEffect, joined, warning_about, warning_about_cancelled, warning_about_parents,
 };
 use crate::model::step::{JobStep, JobSteps, StepState};
 use crate::{Error, ErrorKind};
@@ -127,7 +127,22 @@ impl Admin {
         if preview.warning.is_none() {
             preview.warning = self.warning_about_relatives(id, &steps, &preview).await?;
         }
+
+        let children = retried_children(&steps, &preview);
+        preview.warning = joined([
+            preview.warning.take(),
+            self.warning_about_ends(&[id], "this job").await?,
+            self.warning_about_ends(&children, "a child of this job").await?,
+        ]);
         Ok(Some(preview))
+    }
+
+    /// Warns if the retry of these jobs would break an order or a deadline, or do outdated work.
+    async fn warning_about_ends(&self, ids: &[i64], name: &str) -> Result<Option<String>, Error> {
+        if ids.is_empty() {
+            return Ok(None);
+        }
+        Ok(self.store.retry_risks_of(ids).await?.warning_about_ends(|_| name.to_owned()))
     }
 
     /// Warns of a parent that has moved on, of the discard event of a job's parent or of a child
@@ -177,8 +192,8 @@ impl Admin {
         Ok(has_moved_on.then(|| format!("this job's parent{}", number.unwrap_or_default())))
     }
 
-    /// Returns a warning if any of these jobs has recorded its discard event, or has a parent that
-    /// has moved on.
+    /// Returns a warning if any of these jobs has recorded its discard event or has a parent that
+    /// has moved on, or if its retry would break an order or a deadline.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -186,8 +201,8 @@ impl Admin {
         Ok(self.store.retry_risks_of(ids).await?.warning())
     }
 
-    /// Like [`Admin::retry_warning`], for the jobs of a bulk retry. It reads up to 10,000 discarded
-    /// jobs, and as many cancelled ones.
+    /// Like [`Admin::retry_warning`], for the jobs of a bulk retry. It also tells of the jobs that
+    /// this leaves out. It reads up to 20,000 jobs.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].

@@ -38,7 +38,7 @@ pub enum ConcernKind {
     UnhandledJobs,
     /// A job that failed permanently holds up the later jobs of its key.
     HeldKeys,
-    /// A subscription or kind has discarded jobs.
+    /// A subscription or kind has jobs that failed and were discarded.
     DiscardedJobs,
     /// An endpoint was disabled because it kept failing.
     DisabledEndpoint,
@@ -158,6 +158,10 @@ impl ConcernKind {
             Self::DiscardedJobs if details.contains_key("parent_moved_on") => {
                 "check the jobs' errors and fix the cause; leave the children whose parent has \
                  moved on, because it may have compensated for them"
+            }
+            Self::DiscardedJobs if details.contains_key("out_of_order") => {
+                "check the jobs' errors and fix the cause; their keys have gone on, so retry only \
+                 those that may arrive out of order, and purge the others"
             }
             Self::HeldJobs if details.get("needed_version").is_some_and(Value::is_i64) => {
                 "deploy that version again, or the older code under a higher version; or check \
@@ -403,7 +407,7 @@ impl Concern {
     }
 }
 
-/// The discarded jobs of a subscription.
+/// The jobs of a subscription that failed and were discarded.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Discards {
     pub(crate) jobs: Count,
@@ -427,7 +431,8 @@ impl Attention {
         self.items.iter().filter(move |concern| concern.subscription() == Some(name))
     }
 
-    /// Returns a subscription's number of discarded jobs, if it has any, whatever the threshold.
+    /// Returns how many of a subscription's jobs failed and were discarded, if any, whatever the
+    /// threshold. Jobs that expired, were skipped or the like do not count.
     #[must_use]
     pub fn discarded(&self, name: &str) -> Option<Count> {
         self.discards.get(name).map(|discards| discards.jobs)

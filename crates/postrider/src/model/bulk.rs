@@ -11,6 +11,9 @@ use super::job::JobView;
 pub enum BulkAction {
     /// Runs scheduled and retryable jobs now. Retries discarded and cancelled jobs with all the
     /// attempts of their policy, if their event and subscription still exist.
+    ///
+    /// A job that has expired, or was skipped or replaced, or is obsolete, is retried only by its
+    /// id. Except for a skipped one, a search for the text of its error selects it too.
     Retry,
     /// Cancels waiting jobs, and asks running jobs to stop.
     Cancel,

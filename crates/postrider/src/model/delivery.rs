@@ -93,7 +93,7 @@ pub struct EventReceiver {
 /// Which deliveries to list.
 #[derive(Debug, Clone)]
 pub struct DeliveryFilter {
-    /// The state. `Pending`, `Scheduled` and `Retryable` each select the deliveries of all three.
+    /// The state. `Pending` also selects the scheduled and the retryable deliveries.
     pub state: Option<JobView>,
     /// Only deliveries of events before this one: `Page::next` of the previous page.
     pub before: Option<i64>,

@@ -1,12 +1,18 @@
-//! What a job carries besides its payload: headers, and a key for other systems.
+//! What a job carries besides its payload: headers, a key for other systems, and why it has ended.
+
+use std::collections::HashMap;
 
 use serde::Serialize;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::{Event, Headers};
+use super::job::JobAttempt;
+use crate::{EndReason, Event, Headers};
 
-/// A job's headers, idempotency key and deadline.
+/// The start and the end of an attempt, which tell it from the others with its number.
+pub(crate) type AttemptTimes = (OffsetDateTime, OffsetDateTime);
+
+/// A job's headers, idempotency key and deadline, and why it and its attempts have ended.
 #[derive(Debug, Clone, Default, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
@@ -24,6 +30,20 @@ pub struct JobContext {
     #[serde(skip_serializing_if = "Option::is_none", with = "time::serde::rfc3339::option")]
     #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub expires_at: Option<OffsetDateTime>,
+    /// Why a discarded or cancelled job has ended, or how the last attempt of a pending one did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub reason: Option<EndReason>,
+    #[serde(skip)]
+    pub(crate) attempt_reasons: HashMap<AttemptTimes, EndReason>,
+}
+
+impl JobContext {
+    /// Returns why one of the job's attempts has ended, unless it is running or has completed.
+    #[must_use]
+    pub fn reason_of(&self, attempt: &JobAttempt) -> Option<EndReason> {
+        self.attempt_reasons.get(&attempt.started_at.zip(attempt.finished_at)?).copied()
+    }
 }
 
 /// Returns the idempotency key of a delivery. `own` is the key of its job, which only a replay or a

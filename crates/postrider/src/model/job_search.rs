@@ -7,7 +7,7 @@ use time::OffsetDateTime;
 
 use super::count::Count;
 use super::job::JobView;
-use crate::Invalid;
+use crate::{EndReason, Invalid};
 
 /// What to look for in the jobs that a [`crate::admin::JobFilter`] selects. No index serves these
 /// searches, so set the filter's `look_max` to bound them.
@@ -16,6 +16,8 @@ pub struct JobSearch {
     pub(crate) subject: Option<String>,
     pub(crate) arguments: Option<String>,
     pub(crate) error: Option<String>,
+    /// Matches any of these; empty for all jobs.
+    pub(crate) reasons: Vec<EndReason>,
     pub(crate) only_waiting: bool,
     pub(crate) no_children: bool,
     pub(crate) since: Option<OffsetDateTime>,
@@ -40,6 +42,13 @@ impl JobSearch {
     #[must_use]
     pub fn error(self, error: Option<String>) -> Self {
         Self { error, ..self }
+    }
+
+    /// Matches the discarded and cancelled jobs that have ended for this reason, and the pending
+    /// ones whose last attempt has.
+    #[must_use]
+    pub fn reason(self, reason: Option<EndReason>) -> Self {
+        Self { reasons: Vec::from_iter(reason), ..self }
     }
 
     /// Matches only the jobs that are suspended in a sleep or wait, whose state is scheduled.
@@ -112,19 +121,40 @@ pub struct StateCount {
     /// How many of the scheduled jobs are suspended in a sleep or wait. Absent for other states.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waiting: Option<Count>,
+    /// How many of the discarded jobs have failed, and have not expired, been skipped or the like.
+    /// Absent for other states, and for the deliveries of an endpoint.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed: Option<Count>,
 }
 
-/// The running and the failed jobs of the whole instance.
+/// The due, the running and the failed jobs of the whole instance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct JobTotals {
+    /// Jobs that are due, and wait for a worker.
+    pub due: Count,
     /// Jobs that a worker has claimed.
     pub running: Count,
     /// Jobs that failed and wait for their next attempt.
     pub retryable: Count,
     /// Jobs that failed for good.
     pub discarded: Count,
+}
+
+/// The jobs of a subscription or job kind that are due, and wait to be started.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DueJobs {
+    /// The subscription or job kind.
+    pub subscription: String,
+    /// Its queue.
+    pub queue: String,
+    /// The count, or a lower bound if counting stopped early.
+    pub jobs: Count,
+    /// Whether workers can run them: they have a handler, and neither they nor their queue is
+    /// paused.
+    pub is_for_workers: bool,
 }
 
 /// Jobs of one subscription or kind whose errors differ only in numbers, ids and quoted values.

@@ -1,4 +1,4 @@
-//! What a retry would repeat, and the warning about a discard event.
+//! What a retry would repeat, and the warnings against it.
 //!
 //! `steps_reset.sql` and `forget_failures` decide what is forgotten; this file must agree.
 
@@ -86,7 +86,7 @@ pub struct RetryPreview {
     /// The id of the event that was recorded when the job was discarded.
     pub discard_event_id: Option<Uuid>,
     /// A warning, if that event, a cancel event or one of a child that would be retried has gone
-    /// out, or if the job's parent has moved on.
+    /// out, if the job's parent has moved on, or if the retry would break an order or a deadline.
     pub warning: Option<String>,
     /// The id of the event that the chosen step has waited for. It gets that again, unless its
     /// effect is `event_passed_over`.
@@ -169,6 +169,11 @@ pub(crate) fn warning_about_parents(parents: &str) -> String {
     )
 }
 
+/// Joins warnings into one.
+pub(crate) fn joined(warnings: impl IntoIterator<Item = Option<String>>) -> Option<String> {
+    warnings.into_iter().flatten().reduce(|one, other| one + ". Also, " + &other)
+}
+
 /// The reasons against retrying some jobs.
 pub(crate) struct RetryRisks {
     /// The jobs whose discard event has been recorded.
@@ -176,24 +181,56 @@ pub(crate) struct RetryRisks {
     pub(crate) cancel_events: Count,
     /// The children whose parent has moved on.
     pub(crate) left_children: Count,
+    /// The jobs whose key has gone on without them.
+    pub(crate) out_of_order: Count,
+    pub(crate) expired: Count,
+    /// The jobs that are replaced or obsolete.
+    pub(crate) superseded: Count,
+    /// The selected jobs that a bulk retry does not take.
+    pub(crate) left_out: Count,
 }
 
 impl RetryRisks {
     pub(crate) fn warning(&self) -> Option<String> {
-        let jobs = |count: Count| {
+        let counted = |count: Count| {
             let noun = if count == Count::of(1) { "job" } else { "jobs" };
-            (count.at_least > 0).then(|| format!("{count} {noun}"))
+            format!("{count} {noun}")
         };
+        let jobs = |count: Count| (count.at_least > 0).then(|| counted(count));
+
         let of_parents = |jobs| warning_about_parents(&format!("the parent of {jobs}"));
-        let warnings = [
+        let risks = joined([
             jobs(self.discard_events).map(|jobs| warning_about(&jobs)),
             jobs(self.cancel_events).map(|jobs| warning_about_cancelled(&jobs)),
             jobs(self.left_children).map(of_parents),
-        ];
+            self.warning_about_ends(counted),
+        ]);
 
-        let unchecked = "discard events may have gone out, and parents may have moved on; there \
-                         are too many jobs to check";
-        let warning = warnings.into_iter().flatten().reduce(|one, other| one + ". Also, " + &other);
-        warning.or_else(|| (!self.discard_events.exact).then(|| unchecked.to_owned()))
+        let unchecked = "discard events may have gone out, and parents or keys may have moved on; \
+                         there are too many jobs to check";
+        let risks = risks.or_else(|| (!self.discard_events.exact).then(|| unchecked.to_owned()));
+        let left_out = jobs(self.left_out).map(|jobs| {
+            format!(
+                "the retry leaves out {jobs} with the reason expired, skipped, replaced or \
+                 obsolete; to run one anyway, retry it by its id"
+            )
+        });
+        joined([risks, left_out])
+    }
+
+    /// Warns of a retry that breaks an order or a deadline, or does outdated work. `name` says how
+    /// to call a number of jobs.
+    pub(crate) fn warning_about_ends(&self, name: impl Fn(Count) -> String) -> Option<String> {
+        let jobs = |count: Count| (count.at_least > 0).then(|| name(count));
+        joined([
+            jobs(self.out_of_order).map(|jobs| {
+                format!("a retry may run {jobs} out of order, because later jobs have not waited")
+            }),
+            jobs(self.expired)
+                .map(|jobs| format!("the deadline of {jobs} has passed, and a retry ignores that")),
+            jobs(self.superseded).map(|jobs| {
+                format!("the work of {jobs} is replaced or obsolete, and a retry does it anyway")
+            }),
+        ])
     }
 }

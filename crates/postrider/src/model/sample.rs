@@ -12,7 +12,10 @@ pub(crate) struct Sample {
     pub(crate) completed: i64,
     /// The completed jobs that share a row with one that is counted. Samples of 0.1.0 have none.
     pub(crate) batched: Option<i64>,
+    /// All attempts that did not complete their job, including sleeps and waits.
     pub(crate) failed: i64,
+    /// The failed attempts. Samples of 0.3.0 and earlier have none.
+    pub(crate) failures: Option<i64>,
     pub(crate) owed: i64,
     pub(crate) owed_age_ms: Option<i64>,
     pub(crate) unfinished: i64,

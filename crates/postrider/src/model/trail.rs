@@ -8,6 +8,7 @@ use time::OffsetDateTime;
 use super::event::EventDetail;
 use super::job::JobView;
 use super::waiting::Waiting;
+use crate::EndReason;
 
 /// An event, and what became of it at every subscription and endpoint.
 #[derive(Debug, Clone, Serialize)]
@@ -174,10 +175,22 @@ pub struct TrailJob {
     /// When the job finished.
     #[serde(with = "time::serde::rfc3339::option")]
     pub finished_at: Option<OffsetDateTime>,
+    /// Why the job has ended, or how its last attempt did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub reason: Option<EndReason>,
     /// The last error, unless the job has completed.
     pub last_error: Option<String>,
     /// What a pending job is waiting for, and until when.
     pub waiting: Option<Waiting>,
+}
+
+impl TrailJob {
+    /// Returns whether the job was discarded, and not because it is meant not to run.
+    #[must_use]
+    pub fn awaits_retry(&self) -> bool {
+        self.state == JobView::Discarded && !self.reason.is_some_and(EndReason::rules_out_retry)
+    }
 }
 
 /// Why a subscription or endpoint has no job for an event.

@@ -1,11 +1,12 @@
 //! Finds, reads and cancels an enqueued job in the caller's transaction.
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
+use time::OffsetDateTime;
 
 use super::{Recorder, Transaction, from_json};
 use crate::sql::calls;
-use crate::{Error, JobState};
+use crate::{EndReason, Error, JobState};
 
 /// Names an enqueued job by its id and tenant, and optionally its kind. Ids can be guessed, so give
 /// both the tenant and the kind if the id comes from a user.
@@ -67,6 +68,20 @@ pub struct JobStatus {
     pub output: Option<Box<RawValue>>,
     /// The last error, unless it has completed.
     pub error: Option<String>,
+    /// Why it was discarded or cancelled, or while it is pending how its last attempt ended.
+    #[serde(default, deserialize_with = "known_reason")]
+    pub reason: Option<EndReason>,
+    /// When it is due, while it is pending. For a job that waits, this is the wait's timeout.
+    #[serde(default, with = "time::serde::rfc3339::option")]
+    pub due_at: Option<OffsetDateTime>,
+    /// When it is discarded unless it has started.
+    #[serde(default, with = "time::serde::rfc3339::option")]
+    pub expires_at: Option<OffsetDateTime>,
+}
+
+/// Reads a reason. One that a later release has added counts as none.
+fn known_reason<'de, D: Deserializer<'de>>(json: D) -> Result<Option<EndReason>, D::Error> {
+    Ok(Option::<String>::deserialize(json)?.and_then(|name| name.parse().ok()))
 }
 
 /// The result of [`Recorder::cancel_job`] and [`Recorder::cancel_group`].

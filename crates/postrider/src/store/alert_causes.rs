@@ -96,6 +96,9 @@ impl Store {
             if row.try_get("has_left_children")? {
                 details["parent_moved_on"] = true.into();
             }
+            if row.try_get("is_out_of_order")? {
+                details["out_of_order"] = true.into();
+            }
 
             let concern = with_job(Concern::new(ConcernKind::DiscardedJobs, name, details), row)?;
             Ok((concern, Discards { jobs, is_recent: row.try_get("is_recent")? }))

@@ -64,11 +64,18 @@ impl Store {
         events: Option<&[i64]>,
     ) -> Result<Vec<Delivered>, Error> {
         let states = filter.state.map(|view| vec![view.stored().as_str()]);
+        let was_tried = match filter.state {
+            Some(JobView::Scheduled) => Some(false),
+            Some(JobView::Retryable) => Some(true),
+            _ => None,
+        };
+
         let limit = filter.limit + 1;
         let query = sql::DeliveryPage {
             endpoint_id: &endpoint.id,
             tenant: &endpoint.tenant,
             states: &states,
+            was_tried: &was_tried,
             before: &filter.before,
             limit: &limit,
             seqs: &events,

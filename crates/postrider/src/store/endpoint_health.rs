@@ -9,9 +9,9 @@ use tokio_postgres::Row;
 
 use super::Store;
 use super::endpoint::one;
-use crate::Error;
 use crate::sql;
 use crate::webhook::health::{Failing, Step};
+use crate::{EndReason, Error};
 
 /// The maximum number of failing endpoints evaluated per round of housekeeping.
 const JUDGED_MAX: i64 = 1_000;
@@ -115,8 +115,8 @@ impl Store {
         self.notify("owed").await?;
 
         let tenant: String = row.try_get("tenant")?;
-        self.discard_deliveries(id, &tenant, &format!("the endpoint is disabled: {reason}"))
-            .await?;
+        let error = format!("the endpoint is disabled: {reason}");
+        self.discard_deliveries(id, &tenant, EndReason::Disabled, &error).await?;
         Ok(true)
     }
 
@@ -125,7 +125,8 @@ impl Store {
         &self,
         id: i64,
         tenant: &str,
-        reason: &str,
+        reason: EndReason,
+        error: &str,
     ) -> Result<(), Error> {
         let started = Instant::now();
         // Any remaining delivery is discarded when its attempt finds the endpoint unavailable.
@@ -133,7 +134,8 @@ impl Store {
             let query = sql::EndpointJobsEnd {
                 endpoint_id: &id,
                 tenant: &tenant,
-                reason: &reason,
+                reason: &reason.as_str(),
+                error: &error,
                 limit: &DISCARD_CHUNK,
             };
             let rows = self.query(query).await?;

@@ -99,6 +99,7 @@ impl Store {
         kind: i32,
         id: i64,
         reason: &str,
+        is_requested: bool,
         until: OffsetDateTime,
     ) -> Result<(), Error> {
         let mut connection = self.connection().await?;
@@ -119,6 +120,7 @@ impl Store {
             key: &lane.key,
             cause: &FAILING,
             reason: &reason,
+            is_requested: &is_requested,
             until: &until,
         };
         self.query_on(&transaction, query).await?;

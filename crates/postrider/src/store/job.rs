@@ -15,7 +15,7 @@ use crate::model::job_context::JobContext;
 use crate::model::job_documents::JobDocuments;
 use crate::model::page::PAGE_MAX;
 use crate::sql::{self, Named as _};
-use crate::{Error, ErrorKind, Headers, JobEnd, JobState};
+use crate::{EndReason, Error, ErrorKind, Headers, JobEnd, JobState};
 
 /// The most neighbours that are listed for one job.
 const NEIGHBOURS_MAX: i32 = 200;
@@ -93,6 +93,7 @@ impl Store {
             headers: headers.map(|Json(headers)| headers).unwrap_or_default(),
             idempotency_key: row.try_get("idempotency_key")?,
             expires_at: row.try_get("start_by")?,
+            ..JobContext::default()
         })
     }
 
@@ -187,7 +188,7 @@ impl Store {
             JobState::Discarded | JobState::Cancelled if job.subscription_deleted => {
                 Retried::SubscriptionDeleted
             }
-            JobState::Cancelled if job.last_error.is_some_and(|e| e.starts_with("moved to ")) => {
+            JobState::Cancelled if super::job_reasons::reason(row)? == Some(EndReason::Moved) => {
                 let message = format!("job {id} has moved with its tenant; its error says where");
                 return Err(Error::new(crate::ErrorKind::Conflict, message));
             }
@@ -202,14 +203,14 @@ impl Store {
     pub(crate) async fn cancel_job(
         &self,
         id: i64,
-        reason: &str,
+        reason: EndReason,
     ) -> Result<Option<JobState>, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
 
         let split = sql::BatchSplit { ids: &vec![id], tokens: &None::<&[i64]>, together: &false };
         self.query_on(&transaction, split).await?;
-        let cancel = sql::JobCancel { id: &id, reason: &reason };
+        let cancel = sql::JobCancel { id: &id, reason: &reason.as_str() };
         let rows = self.query_on(&transaction, cancel).await?;
 
         let Some(row) = rows.first() else { return Ok(None) };

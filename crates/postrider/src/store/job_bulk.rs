@@ -41,12 +41,14 @@ pub(crate) enum Jobs {
 pub(crate) struct IdRange {
     pub(crate) after: i64,
     pub(crate) up_to: i64,
+    /// Whether the operator has named the job, instead of selecting it by filters.
+    pub(crate) is_by_id: bool,
 }
 
 impl IdRange {
     /// The range that contains only `id`.
     pub(crate) fn only(id: i64) -> Self {
-        Self { after: id.saturating_sub(1), up_to: id }
+        Self { after: id.saturating_sub(1), up_to: id, is_by_id: false }
     }
 }
 
@@ -88,7 +90,7 @@ impl Store {
         let rows = if only_counts {
             self.query(counting(jobs, action, job_selection)).await?
         } else {
-            self.change_chunk(jobs, &action, job_selection).await?
+            self.change_chunk(jobs, &action, job_selection, ids.is_by_id).await?
         };
 
         let Some(row) = rows.first() else {
@@ -131,6 +133,7 @@ impl Store {
         jobs: Jobs,
         action: &BulkAction,
         job_selection: sql::JobSelection<'_>,
+        is_by_id: bool,
     ) -> Result<Vec<Row>, Error> {
         match (jobs, action) {
             // The jobs of a batch are due or completed, so a retry has nothing to change in one.
@@ -152,7 +155,8 @@ impl Store {
                 self.change_with_lanes(jobs, sql::BulkCancel { job_selection }.into()).await
             }
             (Jobs::Finished, BulkAction::Retry) => {
-                self.change_with_lanes(jobs, sql::BulkRetry { job_selection }.into()).await
+                let retry = sql::BulkRetry { job_selection, is_by_id: &is_by_id };
+                self.change_with_lanes(jobs, retry.into()).await
             }
             (Jobs::Finished, BulkAction::Purge) => {
                 self.query(sql::BulkPurge { job_selection }).await

@@ -92,7 +92,13 @@ impl Store {
         check_time("since", search.since)?;
         check_time("until", search.until)?;
 
-        let stored = filter.state.map(|view| vec![view.stored().as_str()]);
+        let reasons = Vec::from_iter(search.reasons.iter().map(|reason| reason.as_str()));
+        let reasons = Some(reasons).filter(|reasons| !reasons.is_empty());
+        let stored = match filter.state {
+            Some(view) => Some(vec![view.stored().as_str()]),
+            // Spares the scan of the completed jobs, which have no reason.
+            None => reasons.as_ref().map(|_| vec!["pending", "discarded", "cancelled"]),
+        };
         let (due, tried): (Option<&str>, Option<bool>) = match filter.state {
             Some(JobView::Pending) => (Some("now"), None),
             Some(JobView::Scheduled) => (Some("later"), Some(false)),
@@ -130,6 +136,7 @@ impl Store {
             arguments_text: &text,
             arguments_json: &object,
             error: &search.error,
+            reasons: &reasons,
             only_waiting: &search.only_waiting,
             no_children: &search.no_children,
             since: &search.since,
@@ -164,10 +171,12 @@ fn error_groups(rows: &[Row], jobs_max: i64) -> Result<ErrorGroups, Error> {
 fn state_count(row: &Row) -> Result<StateCount, Error> {
     let is_cut = row.try_get("is_cut")?;
     let waiting: Option<i64> = row.try_get("waiting")?;
+    let failed: Option<i64> = row.try_get("failed")?;
     Ok(StateCount {
         state: row.try_get::<_, &str>("state")?.parse()?,
         jobs: Count::scanned(row.try_get("jobs")?, is_cut),
         waiting: waiting.map(|jobs| Count::scanned(jobs, is_cut)),
+        failed: failed.map(Count::of),
     })
 }
 

@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::{BatchRow, Store};
 use crate::model::attempt::AttemptOutcome;
 use crate::sql::{self, Query};
-use crate::{Error, JobLease};
+use crate::{EndReason, Error, JobLease};
 
 /// A running job that goes back to pending.
 #[derive(Debug, Clone)]
@@ -22,6 +22,7 @@ pub(crate) struct JobToReschedule {
     pub(crate) delay_us: i64,
     /// Any outcome except the final ones, `Completed` and `Discarded`.
     pub(crate) outcome: AttemptOutcome,
+    pub(crate) reason: EndReason,
     pub(crate) error: Option<String>,
     /// Whether the handler may have settled the job itself, so a missing job is expected.
     pub(crate) may_be_settled: bool,
@@ -29,19 +30,6 @@ pub(crate) struct JobToReschedule {
     pub(crate) report: Option<Box<RawValue>>,
     /// The lane to block because this job failed permanently.
     pub(crate) blocks: Option<i64>,
-    /// Whether the run ended with its worker.
-    pub(crate) has_crashed: bool,
-}
-
-impl JobToReschedule {
-    /// Returns the outcome as `settle_pending` takes it.
-    fn outcome_name(&self) -> &'static str {
-        match self.outcome {
-            AttemptOutcome::Retry if self.has_crashed => "crash retry",
-            AttemptOutcome::Released if self.has_crashed => "crash released",
-            outcome => outcome.as_str(),
-        }
-    }
 }
 
 /// A running job that ends without success.
@@ -50,6 +38,7 @@ pub(crate) struct JobToEnd {
     pub(crate) lease: JobLease,
     /// A final outcome, whose name is also the job's last state.
     pub(crate) outcome: AttemptOutcome,
+    pub(crate) reason: EndReason,
     pub(crate) error: Option<String>,
     /// Whether the handler may have settled the job itself, so a missing job is expected.
     pub(crate) may_be_settled: bool,
@@ -175,7 +164,8 @@ impl Store {
         let ids: Vec<i64> = back.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = back.iter().map(|job| job.lease.token).collect();
         let delays: Vec<i64> = back.iter().map(|job| job.delay_us).collect();
-        let outcomes: Vec<&str> = back.iter().map(JobToReschedule::outcome_name).collect();
+        let outcomes: Vec<&str> = back.iter().map(|job| job.outcome.as_str()).collect();
+        let reasons: Vec<&str> = back.iter().map(|job| job.reason.as_str()).collect();
         let errors: Vec<Option<&str>> = back.iter().map(|job| job.error.as_deref()).collect();
         let reports = reports(back.iter().map(|job| job.report.as_deref()));
 
@@ -184,6 +174,7 @@ impl Store {
             tokens: &tokens,
             delays_us: &delays,
             outcomes: &outcomes,
+            reasons: &reasons,
             errors: &errors,
             session: &session,
             reports: &reports,
@@ -215,6 +206,7 @@ impl Store {
         let ids: Vec<i64> = ended.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = ended.iter().map(|job| job.lease.token).collect();
         let states: Vec<&str> = ended.iter().map(|job| job.outcome.as_str()).collect();
+        let reasons: Vec<&str> = ended.iter().map(|job| job.reason.as_str()).collect();
         let errors: Vec<Option<&str>> = ended.iter().map(|job| job.error.as_deref()).collect();
         let reports = reports(ended.iter().map(|job| job.report.as_deref()));
 
@@ -222,6 +214,7 @@ impl Store {
             ids: &ids,
             tokens: &tokens,
             states: &states,
+            reasons: &reasons,
             errors: &errors,
             session: &session,
             reports: &reports,

@@ -118,10 +118,15 @@ impl Store {
 
 pub(super) fn retry_risks(row: &Row) -> Result<RetryRisks, Error> {
     let is_cut = row.try_get("is_cut")?;
+    let is_partial = row.try_get("is_partial")?;
     Ok(RetryRisks {
         discard_events: Count::scanned(row.try_get("discard_events")?, is_cut),
         cancel_events: Count::scanned(row.try_get("cancel_events")?, is_cut),
         left_children: Count::scanned(row.try_get("left_children")?, is_cut),
+        out_of_order: Count::scanned(row.try_get("out_of_order")?, is_cut),
+        expired: Count::scanned(row.try_get("expired")?, is_partial),
+        superseded: Count::scanned(row.try_get("superseded")?, is_partial),
+        left_out: Count::scanned(row.try_get("left_out")?, is_partial),
     })
 }
 

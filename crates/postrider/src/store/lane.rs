@@ -235,6 +235,7 @@ impl Store {
             key: &lane.key,
             cause: &why,
             reason: &reason,
+            is_requested: &false,
             until: &until,
         };
         Ok(!self.query(query).await?.is_empty())

@@ -405,10 +405,10 @@ pub(super) fn as_it_was(row: &Row) -> Result<JobToReschedule, Error> {
     let waited = Duration::try_from(started_at - due_at).unwrap_or_default();
 
     Ok(JobToReschedule {
-        has_crashed: false,
         lease: JobLease { job_id: row.try_get("id")?, token: row.try_get("lease_token")? },
         delay_us: -micros(waited),
         outcome: AttemptOutcome::Unstarted,
+        reason: crate::EndReason::Stopped,
         error: None,
         may_be_settled: false,
         report: None,

@@ -58,6 +58,7 @@ impl Store {
                     completed: row.try_get("completed")?,
                     batched: row.try_get("batched")?,
                     failed: row.try_get("failed")?,
+                    failures: row.try_get("failures")?,
                     owed: row.try_get("owed")?,
                     owed_age_ms: row.try_get("owed_age_ms")?,
                     unfinished: row.try_get("unfinished")?,

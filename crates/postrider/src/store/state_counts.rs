@@ -34,7 +34,8 @@ impl Store {
         let rows = self.query(query).await?;
         rows.iter()
             .map(|row| {
-                Ok(StateCount { state: state(row)?.parse()?, jobs: count(row)?, waiting: None })
+                let state = state(row)?.parse()?;
+                Ok(StateCount { state, jobs: count(row)?, waiting: None, failed: None })
             })
             .collect()
     }

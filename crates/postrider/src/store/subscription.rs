@@ -399,6 +399,26 @@ impl Store {
         Ok(lags)
     }
 
+    /// The due jobs of these subscriptions by id, with the same budget as their backlogs.
+    pub(crate) async fn due_jobs(&self, mut ids: Vec<i32>) -> Result<HashMap<i32, Count>, Error> {
+        let mut due = HashMap::<i32, Count>::new();
+        let mut count_max = 0;
+
+        while !ids.is_empty() && shared_max(ids.len()) > count_max {
+            count_max = shared_max(ids.len());
+            let query = sql::SubscriptionDue {
+                leased_max: &COUNT_MAX,
+                subscriptions: &ids,
+                count_max: &count_max,
+            };
+            for row in self.query(query).await? {
+                due.insert(row.try_get("id")?, Count::up_to(count_max, row.try_get("jobs")?));
+            }
+            ids.retain(|id| due.get(id).is_some_and(|jobs| !jobs.exact));
+        }
+        Ok(due)
+    }
+
     async fn lags_up_to(&self, ids: &[i32], count_max: i64) -> Result<HashMap<i32, Lag>, Error> {
         let query = sql::SubscriptionLag {
             leased_max: &COUNT_MAX,

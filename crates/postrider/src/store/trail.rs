@@ -144,6 +144,7 @@ impl Store {
                 attempt: row.try_get("attempt")?,
                 started_at: row.try_get("started_at")?,
                 finished_at: row.try_get("finished_at")?,
+                reason: super::job_reasons::reason(&row)?,
                 last_error: row.try_get("last_error")?,
                 waiting: None,
             };

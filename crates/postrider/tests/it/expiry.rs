@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use postrider::{
-    Backoff, ErrorKind, HandlerError, Job, JobRequest, Kind, Lanes, NewJob, OnFailure, Outcome,
-    Policy, Recorder,
+    Backoff, ErrorKind, HandlerError, Job, JobRef, JobRequest, Kind, Lanes, NewJob, OnFailure,
+    Outcome, Policy, Recorder,
 };
 use serde_json::Value;
+use time::macros::datetime;
 
 use crate::enqueue::kind;
 use crate::fixture::Fixture;
@@ -37,9 +38,10 @@ async fn a_job_expires_with_its_discard_event_although_no_worker_handles_its_kin
     fixture.wait_count("select count(*) from postrider.job_history", 1).await;
     engine.enqueue_ticks().await.unwrap();
     assert_eq!(fixture.texts(ENDS).await, ["now discarded 0 expired before it started"]);
-    let events = "select concat_ws(' ', type, subject, headers ->> 'postrider-error')
+    let events = "select concat_ws(' ', type, subject, headers ->> 'postrider-reason',
+        headers ->> 'postrider-error')
         from postrider.event";
-    assert_eq!(fixture.texts(events).await, ["code.lost now expired before it started"]);
+    assert_eq!(fixture.texts(events).await, ["code.lost now expired expired before it started"]);
 
     // An operator's retry has no deadline.
     fixture.admin().await.retry_job(1).await.unwrap();
@@ -172,4 +174,25 @@ async fn a_debounced_job_expires_while_it_waits_for_its_predecessor() {
     fixture.wait_count("select count(*) from postrider.job_history where id = 2", 1).await;
     assert_eq!(fixture.texts(ENDS).await, ["a discarded 0 expired before it started"]);
     engine.shutdown().await;
+}
+
+#[tokio::test]
+async fn enqueue_takes_a_deadline_and_the_status_has_it_and_the_due_time() {
+    let mut fixture = Fixture::new().await;
+    fixture.kinds(&["k"]).await;
+    let jobs = "select postrider.enqueue('k', expires_at => '2090-06-01Z');
+        select postrider.enqueue('k', run_at => '2080-06-01Z', expires_after => '1 hour')";
+    fixture.sql(jobs).await;
+
+    let recorder = Recorder::default();
+    let mut status = async |id| {
+        recorder.job_status(&mut fixture.client, JobRef::new(id)).await.unwrap().unwrap()
+    };
+    assert_eq!(status(1).await.expires_at, Some(datetime!(2090-06-01 0:00 UTC)));
+    assert_eq!(status(2).await.due_at, Some(datetime!(2080-06-01 0:00 UTC)));
+    assert_eq!(status(2).await.expires_at, Some(datetime!(2080-06-01 1:00 UTC)));
+
+    let never = "select postrider.enqueue('k', expires_after => '0')";
+    let refused = fixture.client.batch_execute(never).await.unwrap_err();
+    assert_eq!(refused.code().unwrap().code(), "PR002");
 }

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use postrider::admin::{BulkAction, JobFilter, JobSelection, JobView, Release};
-use postrider::{Delivery, Handle, HandlerError, OnFailure, Subscription};
+use postrider::admin::{BulkAction, JobFilter, JobSelection, JobView, KeyRef, Release};
+use postrider::{Delivery, EndReason, Handle, HandlerError, OnFailure, Subscription};
 
 use crate::fixture::{Fixture, event_type};
 use crate::support::{Seen, eager};
@@ -90,11 +90,91 @@ async fn a_blocked_key_is_free_once_its_failed_delivery_is_cancelled() {
             admin.cancel_job(job).await.unwrap();
         }
         assert!(admin.held_keys(None).await.unwrap().is_empty(), "in bulk: {in_bulk}");
-        let key = postrider::admin::KeyRef { subscription: "s", tenant: "", key: "k" };
+        let key = KeyRef { subscription: "s", tenant: "", key: "k" };
         admin.release_key(key, Release::Retry).await.expect_err("nothing is held");
         fixture.record_of_key("k", 2..=2).await;
         fixture.wait_finished().await;
         engine.shutdown().await;
         assert_eq!(seen.runs().len(), 2 + 1, "what was cancelled does not run");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_skipped_delivery_is_no_incident_and_only_its_id_retries_it_with_a_warning() {
+    for (then, state) in
+        [(OnFailure::Park, JobView::Discarded), (OnFailure::Block, JobView::Retryable)]
+    {
+        let fixture = Fixture::new().await;
+        let seen = Seen::default();
+        let engine = with_held_keys(&fixture, &seen, then, &["k"], 2).await;
+        let admin = fixture.admin().await;
+        let [job] = failed(&fixture, state).await[..] else { panic!("one failed") };
+        assert_eq!(admin.retry_warning(&[job]).await.unwrap(), None, "its key still waits");
+
+        let key = KeyRef { subscription: "s", tenant: "", key: "k" };
+        let released = admin.release_key(key, Release::Skip).await.unwrap();
+        assert_eq!(admin.release_warning(&released).await.unwrap(), None);
+        fixture.wait_finished().await;
+        engine.shutdown().await;
+        assert_eq!(admin.job_reasons(&[job]).await.unwrap()[&job], EndReason::Skipped);
+        assert_eq!(admin.subscription_attention(None).await.unwrap().items.len(), 0);
+
+        let by_error = JobSelection { error: Some("it fails".into()), ..JobSelection::default() };
+        for selection in [JobSelection::default(), by_error] {
+            let warning = admin.bulk_retry_warning(&selection).await.unwrap().unwrap();
+            assert!(warning.starts_with("the retry leaves out 1 job "), "{warning}");
+            assert_eq!(admin.act_on_jobs(BulkAction::Retry, &selection, |_| {}).await.unwrap(), 0);
+        }
+
+        let warning = admin.preview_retry(job, None).await.unwrap().unwrap().warning.unwrap();
+        assert!(warning.contains("this job out of order"), "{warning}");
+        assert_eq!(admin.change_jobs_by_id(BulkAction::Retry, &[job]).await.unwrap().jobs, 1);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_advice_for_a_failure_that_its_key_has_passed_warns_of_the_order() {
+    let fixture = Fixture::new().await;
+    let subscription = eager("s", &["a.b"], 1).in_order(OnFailure::Skip);
+    let handler = async |_: Delivery| Err::<(), _>(HandlerError::retry("it fails"));
+    let engine = fixture.engine().declare(event_type("a.b")).subscribe(subscription, handler);
+    let engine = engine.start().await.unwrap();
+    fixture.record_of_key("k", 1..=2).await;
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+
+    let admin = fixture.admin().await;
+    let attention = admin.subscription_attention(None).await.unwrap();
+    assert!(attention.items[0].advice.contains("out of order"), "{attention:?}");
+    let warning = admin.bulk_retry_warning(&JobSelection::default()).await.unwrap().unwrap();
+    assert!(warning.contains("2 jobs out of order"), "{warning}");
+}
+
+#[tokio::test]
+async fn a_skip_of_a_running_job_warns_that_it_may_complete_and_is_its_reason_if_it_does_not() {
+    let fixture = Fixture::new().await;
+    let subscription = eager("s", &["a.b"], 1).in_order(OnFailure::Block);
+    let handler = async |delivery: Delivery| {
+        if delivery.attempt > 1 {
+            std::future::pending::<()>().await;
+        }
+        Err::<(), _>(HandlerError::retry("it fails"))
+    };
+    let engine = fixture.engine().declare(event_type("a.b")).subscribe(subscription, handler);
+    let engine = engine.start().await.unwrap();
+    fixture.record_of_key("k", 1..=1).await;
+    fixture.wait_count("select count(*) from postrider.job where attempt = 2", 1).await;
+
+    let admin = fixture.admin().await;
+    let key = KeyRef { subscription: "s", tenant: "", key: "k" };
+    // The session's row is locked, so that the engine does not hear of the request yet.
+    fixture.sql("begin; select from postrider.session for update").await;
+    let released = admin.release_key(key, Release::Skip).await.unwrap();
+    let warning = admin.release_warning(&released).await.unwrap().unwrap();
+    assert!(warning.contains("unless it completes first"), "{warning}");
+    fixture.sql("rollback").await;
+
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+    assert_eq!(admin.job_reasons(&[1]).await.unwrap()[&1], EndReason::Skipped);
 }

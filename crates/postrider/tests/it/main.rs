@@ -33,6 +33,7 @@ mod default_partition;
 mod defaults;
 mod draining;
 mod dual_write;
+mod end_reasons;
 mod end_to_end;
 mod engine_transactions;
 mod enqueue;

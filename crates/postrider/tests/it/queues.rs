@@ -179,8 +179,8 @@ async fn the_jobs_of_a_deleted_subscription_are_cancelled_the_running_ones_too()
     other.shutdown().await;
     engine.shutdown().await;
     assert_eq!(seen.runs().len(), 1);
-    let states = "select distinct state::text from postrider.job_history";
-    assert_eq!(fixture.texts(states).await, ["cancelled"]);
+    let states = "select distinct concat(state, ', ', end_reason) from postrider.job_history";
+    assert_eq!(fixture.texts(states).await, ["cancelled, deleted"]);
     let why = "select count(*) from postrider.job_history
                where last_error = 'the subscription was deleted'";
     assert_eq!(fixture.count(why).await, 2, "those that waited say why");

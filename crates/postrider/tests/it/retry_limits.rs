@@ -159,7 +159,7 @@ async fn thousands_of_snoozes_use_no_attempt_and_overflow_nothing() {
 
             execute format($$execute settle_pending(session => %1$L, ids => array[%2$s],
                 tokens => array[%3$s], delays_us => '{0}', outcomes => '{snoozed}',
-                errors => '{null}', reports => '{null}')$$,
+                reasons => '{snoozed}', errors => '{null}', reports => '{null}')$$,
               session, claimed.id, claimed.lease_token);
             due := now();
             delete from postrider.lease;

@@ -13,8 +13,10 @@ async fn every_settle_needs_both_the_token_and_the_session_of_the_job() {
     for settle in [
         "settle_completed(ids => '{1}', TOKENS, SESSION, emptied_tokens => '{}')",
         "settle_pending(ids => '{1}', TOKENS, SESSION, delays_us => '{0}', outcomes => '{retry}',
+           reasons => '{failed}',
            errors => '{failed}', reports => '{null}')",
         "settle_discarded(ids => '{1}', TOKENS, SESSION, states => '{discarded}',
+           reasons => '{failed}',
            errors => '{failed}', reports => '{null}')",
     ] {
         // The second token, for which no job is named, is the one that the job really has.

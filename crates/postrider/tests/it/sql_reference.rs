@@ -12,7 +12,7 @@ const PUBLIC: &str = "Public API: ";
 /// The title, the guide and the functions of each section.
 const SECTIONS: [(&str, &str, &str); 10] = [
     ("Recording events", "recording", "record record_many record_copies lock_key"),
-    ("Jobs", "jobs", "enqueue enqueue_many job_status cancel_job"),
+    ("Jobs", "jobs", "enqueue enqueue_many job_details job_status cancel_job"),
     ("Following jobs", "following", "find_job job_log follow_jobs"),
     ("Schedules", "schedules", "set_schedule delete_schedule list_schedules"),
     ("Timers", "timers", "set_timer delete_timer"),

@@ -58,9 +58,9 @@ async fn a_write_sets_moves_or_cancels_the_job_of_its_row() {
     assert_follows(&fixture, &steps).await;
 
     // The first job was moved, not replaced.
-    let first = "select concat_ws(' ', arguments, headers ->> 'postrider-timer', last_error)
-        from postrider.job_history where id = 1";
-    let expected = r#"{"id": 1} 2090-02-02T00:00:00+00:00 its row has changed"#;
+    let first = "select concat_ws(' ', arguments, headers ->> 'postrider-timer', end_reason,
+        last_error) from postrider.job_history where id = 1";
+    let expected = r#"{"id": 1} 2090-02-02T00:00:00+00:00 obsolete its row has changed"#;
     assert_eq!(fixture.texts(first).await, [expected]);
 }
 

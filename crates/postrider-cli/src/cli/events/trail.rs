@@ -84,10 +84,12 @@ fn table(recipients: &[&Recipient], head: &[&'static str], output: Output) -> St
 fn details(one: &Recipient) -> Vec<String> {
     let job = one.job.as_ref();
     let error = job.and_then(|job| job.last_error.as_deref());
-    let retry = job.filter(|_| one.state() == "discarded" && !one.is_deleted).map(|job| {
+    let retry = job.filter(|job| job.awaits_retry() && !one.is_deleted).map(|job| {
         let command = if one.endpoint_id.is_some() { "deliveries redeliver" } else { "jobs retry" };
         format!("no more retries; to try again: postrider {command} {}", job.id)
     });
+
+    let reason = job.and_then(|job| job.reason).filter(|reason| reason.rules_out_retry());
 
     let try_now = job.and_then(|job| match (job.waiting.as_ref()?.reason, one.endpoint_id) {
         (WaitReason::FailingEndpoint, Some(id)) => Some(format!("endpoints retry {id}")),
@@ -101,6 +103,7 @@ fn details(one: &Recipient) -> Vec<String> {
         one.replay_id.map(|id| format!("sent by replay {id}")),
         one.why.as_ref().map(|why| why.sentence.clone()),
         one.coalesced_into.map(|seq| format!("coalesced into the job of event {seq}")),
+        reason.map(|reason| format!("{reason}: {}", reason.words())),
         error.map(|error| format!("error: {}", error_line(error, 500))),
         job.and_then(|job| job.waiting.as_ref()).map(ToString::to_string),
         try_now.map(|command| format!("to try now: postrider {command}")),

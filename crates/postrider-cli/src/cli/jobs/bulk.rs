@@ -21,6 +21,10 @@ const RETRY_HELP: &str = "\
 Jobs scheduled for later run now. Discarded and cancelled jobs become pending
 again, with the same ids and a full set of attempts.
 
+A job with the reason expired, skipped, replaced or obsolete is meant not to
+run, and is left out. Select it with --id, or unless it was skipped, by its
+--error.
+
 Examples:
   postrider jobs bulk retry --state discarded --subscription mail --dry-run
   postrider jobs bulk retry --error timeout";

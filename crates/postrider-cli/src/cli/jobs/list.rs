@@ -4,12 +4,13 @@
 
 use std::process::ExitCode;
 
+use postrider::EndReason;
 use postrider::admin::{
-    Admin, JobFilter, JobSearch, JobSummary, JobView, ListedState, Page, WaitReason,
+    Admin, JobFilter, JobSearch, JobSummary, JobView, ListedState, Page, WaitReason, WithReason,
 };
 use time::OffsetDateTime;
 
-use super::{WithWait, parse_id, state_word, tries};
+use super::{WithWait, further_reason, parse_id, state_word, tries};
 use crate::cli::context::Context;
 use crate::cli::events::parse_since;
 use crate::cli::failure::Failure;
@@ -23,18 +24,23 @@ A pending job that is due later is shown as scheduled or, after a failed
 attempt, as retryable. DETAILS says what a job is waiting for, and its error.
 A scheduled job that is suspended in a sleep or wait is shown as waiting; in
 JSON it stays scheduled, and has `waiting.step`. A search for those jobs, or by
-subject, arguments, error or time, reads 200000 jobs at a time.
+subject, arguments, error, reason or time, reads 200000 jobs at a time.
+
+REASON says why a job or its last attempt has ended, unless it simply failed or
+the state says as much. JSON always has it.
 
 Examples:
   postrider jobs list --state discarded --subscription mail
   postrider jobs list --state discarded --since 12h
+  postrider jobs list --reason expired
   postrider jobs list --subject order:42
   postrider jobs list --arguments '{\"order_id\": 42}'
   postrider jobs list --state retryable --json | jq -r '.items[].id'";
 
 pub(super) const ERRORS_HELP: &str = "\
 Examines the newest 1000 matching jobs; the state defaults to discarded. Errors
-that differ only in numbers, ids and quoted values form one group.
+that differ only in numbers, ids and quoted values form one group. Discarded jobs
+that expired, or were skipped or erased, are examined only with --reason.
 
 Examples:
   postrider jobs errors
@@ -74,6 +80,12 @@ pub(in crate::cli) struct ListArgs {
     /// Only jobs whose last error contains this text (case-insensitive).
     #[arg(long, value_name = "TEXT")]
     error: Option<String>,
+    /// Only jobs that ended for this reason, or whose last attempt did: failed, timed_out, crashed,
+    /// unreachable, snoozed, suspended, held, stopped, cancelled, expired, skipped, replaced,
+    /// obsolete, disabled, deleted, moved or erased.
+    #[arg(long)]
+    #[expect(clippy::doc_markdown, reason = "the help shows the name as it is typed")]
+    reason: Option<EndReason>,
     /// Only jobs that ended, or if unfinished were created, since this time: a timestamp, or an age
     /// such as 12h.
     #[arg(long, value_name = "WHEN", value_parser = parse_since)]
@@ -97,6 +109,7 @@ impl ListArgs {
             .subject(self.subject)
             .arguments(self.arguments)
             .error(self.error)
+            .reason(self.reason)
             .waiting(listed.only_waiting)
             .no_children(self.no_children)
             .since(self.since)
@@ -151,7 +164,11 @@ pub(super) async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, 
 
     let ids: Vec<i64> = items.iter().map(|job| job.id).collect();
     let mut waiting = admin.waiting(&ids).await?;
-    let items = items.into_iter().map(|job| WithWait { waiting: waiting.remove(&job.id), job });
+    let mut reasons = admin.job_reasons(&ids).await?;
+    let items = items.into_iter().map(|item| WithWait {
+        waiting: waiting.remove(&item.id),
+        job: WithReason { reason: reasons.remove(&item.id), item },
+    });
     let page = Page { items: items.collect(), next };
 
     let is_unfiltered = state.is_none()
@@ -167,15 +184,27 @@ pub(super) async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, 
     Ok(ExitCode::SUCCESS)
 }
 
-fn table(page: &Page<WithWait<JobSummary>>, empty: &str, output: Output) -> String {
-    let head =
-        ["ID", "STATE", "SUBSCRIPTION", "TRIES", "WHEN", "TYPE", "SUBJECT", "TENANT", "DETAILS"];
+fn table(page: &Page<WithWait<WithReason<JobSummary>>>, empty: &str, output: Output) -> String {
+    let head = [
+        "ID",
+        "STATE",
+        "REASON",
+        "SUBSCRIPTION",
+        "TRIES",
+        "WHEN",
+        "TYPE",
+        "SUBJECT",
+        "TENANT",
+        "DETAILS",
+    ];
     let mut table = Table::new(output, &head);
 
-    for WithWait { job, waiting } in &page.items {
+    for WithWait { job: WithReason { item: job, reason }, waiting } in &page.items {
+        let state = state_word(job, waiting.as_ref());
         table.row([
             job.id.to_string(),
-            state_word(job, waiting.as_ref()).to_owned(),
+            state.to_owned(),
+            further_reason(*reason, state).map(|reason| reason.to_string()).unwrap_or_default(),
             job.subscription.clone(),
             tries(job),
             // The due time of a job that waits for its children is no deadline.
@@ -258,8 +287,10 @@ pub(super) async fn counts(args: CountArgs, context: &Context) -> Result<ExitCod
         let mut table = Table::new(context.output, &["STATE", "JOBS", "OF WHICH"]);
         for count in counts {
             let waiting = count.waiting.filter(|jobs| jobs.at_least > 0);
-            let waiting = waiting.map(|jobs| format!("{jobs} waiting")).unwrap_or_default();
-            table.row([count.state.to_string(), count.jobs.to_string(), waiting]);
+            let failed = count.failed.filter(|jobs| *jobs != count.jobs);
+            let part = waiting.map(|jobs| format!("{jobs} waiting"));
+            let part = part.or(failed.map(|jobs| format!("{jobs} failed"))).unwrap_or_default();
+            table.row([count.state.to_string(), count.jobs.to_string(), part]);
         }
         table.render("")
     })?;

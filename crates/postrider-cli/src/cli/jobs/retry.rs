@@ -24,9 +24,9 @@ A forgotten wait gets its event again. If that event is wrong, name the wait and
 add --pass-over-event. You need not add it if the job's error says that this
 retry passes over the event.
 
-With --from-step, if the job's discard event has gone out, or if its parent has
-moved on, it first says what will run again. To read that before you decide, use
---dry-run.
+With --from-step, it first says what will run again. It also warns if the job's
+discard event has gone out, if its parent has moved on, or if the retry breaks
+an order or a deadline. To read that before you decide, use --dry-run.
 
 Examples:
   postrider jobs retry 4711

@@ -36,7 +36,7 @@ const LENGTHS: Table = &[
     (KEY_BYTES_MAX, &["key", "unique_by[]", "group", "/v1/groups.name"]),
     (WORD_BYTES_MAX, &["id", "event", "state", "states[]", "receipts[]", "actor", "step"]),
     (WORD_BYTES_MAX, &["from", "since", "until", "occurred_at", OTHER_VALUE]),
-    (WORD_BYTES_MAX, &["/v1/timeline.before"]),
+    (WORD_BYTES_MAX, &["/v1/timeline.before", "/v1/jobs.reason", "/v1/jobs/errors.reason"]),
     (1024, &["after", "prefix", "/v1/fleet.name"]),
     (idempotency::KEY_BYTES_MAX, &["Idempotency-Key"]),
     (ERROR_BYTES_MAX, &["error", "target"]),

@@ -1,14 +1,14 @@
--- Lists the subscriptions that have discarded jobs, with their number and the newest of them. Tells
--- whether the parent of one of the newest 20 has moved on.
+-- Lists the subscriptions whose jobs have failed for good, with their number and the newest of
+-- them. Tells whether the parent or the key of one of the newest 20 has gone on without it.
 --
 -- Parameters:
 --   :count_max     bigint  where a count stops; `jobs` is one higher if there are more
 --   :limit         bigint  the maximum number of subscriptions
 --   :subscription  text    one subscription's name, or null for all
 --
--- Index: job_discarded_of_subscription; for each subscription, one probe and the counted entries.
+-- Index: job_failed; for each subscription, one probe and the counted entries.
 with recursive
--- Each subscription's newest discarded job. Walks the index backwards, from one subscription's
+-- Each subscription's newest failed job. Walks the index backwards, from one subscription's
 -- newest job to that of the subscription before it.
 newest as (
   select 0 as nth,
@@ -29,7 +29,7 @@ newest as (
   cross join lateral (
     select h.subscription_id, h.id, h.last_error, h.finished_at
     from {schema}.job_discarded h
-    where h.subscription_id < n.subscription_id and h.state = 'discarded'
+    where h.subscription_id < n.subscription_id and {has_failed(job => h)}
     order by h.subscription_id desc, h.id desc limit 1
   ) h
   where n.nth < case when :subscription is null then :limit else 1 end
@@ -40,10 +40,17 @@ select s.name as subscription, counted.jobs, n.id as job_id, n.last_error as err
   exists (
     select from (
       select h.id from {schema}.job_discarded h
-      where h.subscription_id between s.id and s.id and h.state = 'discarded'
+      where h.subscription_id between s.id and s.id and {has_failed(job => h)}
         and s.source = 'enqueue'
       order by h.subscription_id desc, h.id desc limit 20) h
-    where {has_parent_moved_on(job => h.id)}) as has_left_children
+    where {has_parent_moved_on(job => h.id)}) as has_left_children,
+  exists (
+    select from (
+      select h.id, h.subscription_id from {schema}.job_discarded h
+      where h.subscription_id between s.id and s.id and {has_failed(job => h)}
+        and s.lane_on_failure is not null
+      order by h.subscription_id desc, h.id desc limit 20) h
+    where {has_key_gone_on(job => h)}) as is_out_of_order
 from newest n
 join {schema}.subscription s
   on s.id = n.subscription_id
@@ -53,7 +60,7 @@ cross join lateral (
   select count(*) as jobs
   from (
     select from {schema}.job_discarded h
-    where h.subscription_id = n.subscription_id and h.state = 'discarded'
+    where h.subscription_id = n.subscription_id and {has_failed(job => h)}
     limit :count_max + 1
   ) listed
 ) counted

@@ -4,6 +4,7 @@
 --   :endpoint_id  bigint
 --   :tenant       text      the endpoint's tenant
 --   :states       text[]    only these stored states, or null for all
+--   :was_tried    boolean   only those that are due later, and were or were not tried; or null
 --   :before       bigint    only events with a lower seq, or null for all
 --   :limit        bigint
 --   :seqs         bigint[]  only these events, or null for all
@@ -23,6 +24,8 @@ page as (
       -- Skips the scan of unfinished jobs if only finished states are asked for.
       and (:states is null or :states && '{pending,running}')
       and (:states is null or j.state::text = any(:states))
+      and (:was_tried is null
+        or j.due_at > {now} and :was_tried = (j.attempt > 0 or j.last_error is not null))
       and (:before is null or j.event_seq < :before)
       and (:seqs is null or j.event_seq = any(:seqs))
     order by j.event_seq desc, j.id desc limit :limit

@@ -3,7 +3,8 @@
 -- Parameters:
 --   :endpoint_id  bigint
 --   :tenant       text    the endpoint's tenant
---   :reason       text    the error that their history will show
+--   :reason       text    'disabled' or 'deleted'
+--   :error        text    the error that their history will show
 --   :limit        bigint
 --
 -- Index: job_due_in_lane. Always one row: the number discarded.
@@ -26,7 +27,12 @@ gone as (
   returning j.*
 ),
 
-{end_pending_jobs(jobs => gone, state => 'discarded', at => {now}, error => :reason)}
+{end_pending_jobs(
+  jobs => gone,
+  state => 'discarded',
+  at => {now},
+  reason => :reason::{schema}.end_reason,
+  error => :error)}
 
 select count(*) as ended
 from gone

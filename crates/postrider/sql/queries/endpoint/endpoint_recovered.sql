@@ -24,7 +24,8 @@ where n.id = :id
     ) l
     where s.id = :kind_id
       and l.held = 'failing'
-      and l.held_reason like '% with Retry-After'
+      -- Version 0.3.0 says so only in words.
+      and coalesce(l.is_hold_requested, l.held_reason like '% with Retry-After')
       and l.held_until > {now}
   )
 returning n.id, n.tenant, false as is_failing, n.running_max, n.rate_jobs, n.rate_per_ms,

@@ -52,6 +52,7 @@ kept as (
     jobs => gone,
     state => 'cancelled',
     at => {now},
+    reason => {reason_to_stop(job => j)},
     started_at => null,
     attempt => j.attempt - 1)}
 )

@@ -3,8 +3,9 @@
 --
 -- Parameters:
 --   :id      bigint  the job
---   :reason  text    why it is cancelled
+--   :reason  text    'cancelled' or 'skipped'
 --
 -- Index: job_pkey. No row: the job is finished or does not exist.
 select *
-from {schema}.cancel_unfinished(:id, :reason, {now})
+from {schema}.cancel_or_stop(
+  :id, :reason::{schema}.end_reason, 'cancelled by a person', {now})

@@ -1,5 +1,6 @@
 -- Counts the jobs in each displayed state. `is_cut` says that a scan reached its limit, so that
--- there may be more. `waiting` is the number of scheduled jobs that a step has suspended.
+-- there may be more. `waiting` is the number of scheduled jobs that a step has suspended, and
+-- `failed` that of the discarded jobs that have failed.
 --
 -- Parameters:
 --   :count_max     bigint   at most one row more than this is read for a state
@@ -11,7 +12,7 @@
 --   :scan_max      bigint   the rows to read where no index separates two states or finds a
 --                           subscription's jobs
 --
--- Indexes: job_next, job_discarded_of_subscription, the primary key of job_history.
+-- Indexes: job_next, job_discarded_of_subscription, job_failed, the primary key of job_history.
 --
 -- One row per state.
 with {lease_running(ids_max => :count_max)},
@@ -85,7 +86,18 @@ indexed as materialized (
     limit (select :count_max + 1 + due from started)) j
 )
 
-select *, case when state = 'scheduled' then (select waiting from later) end as waiting
+select *, case when state = 'scheduled' then (select waiting from later) end as waiting,
+  case when state = 'discarded' then (
+    select count(*)
+    from (
+      select from interest s
+      cross join lateral (
+        select from {schema}.job_discarded h
+        where h.subscription_id between s.id and s.id and {has_failed(job => h)}
+        order by h.subscription_id, h.id
+        limit (select :count_max + 1)) h
+      limit :count_max + 1) h)
+  end as failed
 from (
   select 'pending' as state,
     case

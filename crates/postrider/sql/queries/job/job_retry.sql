@@ -11,8 +11,7 @@
 with {retry_jobs(
   which => h.id = :id
     and s.deleted_at is null
-    and h.last_error is distinct from '[erased]'
-    and (h.state = 'cancelled' and h.last_error ~ '^moved to [^ ]+:[0-9]+$') is not true
+    and {reason_of(job => h)} not in ('erased', 'moved')
     and (h.event_seq is null
       or (
         select e.headers -> 'postrider-erased' is null

@@ -3,10 +3,10 @@
 --
 -- Parameters:
 --   :subscription  text     its name
---   :discarded     boolean  true for its discarded jobs, false for its retryable ones
+--   :discarded     boolean  true for those that have failed for good, false for the retryable
 --   :jobs_max      bigint   the most jobs to read
 --
--- Indexes: job_discarded_of_subscription, newest first; job_next, next due first.
+-- Indexes: job_failed, newest first; job_next, next due first.
 --
 -- No row: none of the jobs has an error.
 with asked as materialized (
@@ -22,8 +22,8 @@ page as (
   cross join lateral (
     select h.id, h.subscription_id, h.state, h.last_error
     from {schema}.job_discarded h
-    -- Compares with a range, so that only job_discarded_of_subscription has this order.
-    where h.subscription_id between a.id and a.id and h.state = 'discarded'
+    -- Compares with a range, so that only job_failed has this order.
+    where h.subscription_id between a.id and a.id and {has_failed(job => h)}
     order by h.subscription_id desc, h.id desc
     limit (select :jobs_max)) h
   where :discarded

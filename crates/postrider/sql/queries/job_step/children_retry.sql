@@ -17,7 +17,7 @@ with chunk as materialized (
 {retry_jobs(
   which => h.id = any(array(select c.job_id from chunk c where c.ended_as is not null))
     and s.deleted_at is null
-    and h.last_error is distinct from '[erased]')}
+    and {reason_of(job => h)} <> 'erased')}
 
 select (select max(c.job_id) from chunk c having count(*) = 1000) as last_id,
   array(select distinct r.lane_id from retried r where r.lane_id is not null) as lanes

@@ -1,14 +1,21 @@
--- Counts the jobs whose discard or cancel event has been recorded, and those whose parent has moved
--- on.
+-- Counts the jobs whose discard or cancel event has been recorded, those whose parent has moved on,
+-- and the `end_risks`.
 --
 -- Parameters:
 --   :ids  bigint[]  the jobs
 --
--- Indexes: a_step_is_stored_once, and those of `step_of_child`. Always one row.
-select count(s.discard_event_id) as discard_events, count(s.cancel_event_id) as cancel_events,
+-- Indexes: a_step_is_stored_once, the primary key of job_discarded, and those of `step_of_child`.
+-- Always one row.
+select events.*, ends.*,
   (
     select count(*) from unnest(:ids) i(id) where {has_parent_moved_on(job => i.id)}
   ) as left_children,
-  false as is_cut
-from {schema}.job_step s
-where s.job_id = any(:ids) and s.name = ''
+  0::bigint as left_out, false as is_partial, false as is_cut
+from (
+  select count(s.discard_event_id) as discard_events, count(s.cancel_event_id) as cancel_events
+  from {schema}.job_step s
+  where s.job_id = any(:ids) and s.name = '') events
+cross join (
+  select {end_risks(job => h)}
+  from {schema}.job_discarded h
+  where h.id = any(:ids) and {reason_of(job => h)} not in ('erased', 'moved')) ends

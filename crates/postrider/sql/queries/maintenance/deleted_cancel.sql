@@ -37,7 +37,7 @@ gone as (
 -- Asks the running jobs to stop.
 asked as (
   update {schema}.job j
-  set cancel_requested_at = now()
+  set cancel_requested_at = now(), end_reason = 'deleted'
   where j.id = any(array(select id from doomed where state = 'running'))
     and j.state = 'running'
 ),
@@ -48,6 +48,7 @@ kept as (
     jobs => gone,
     state => 'cancelled',
     at => {now},
+    reason => 'deleted',
     error => coalesce(j.last_error, 'the subscription was deleted'))}
 )
 

@@ -6,7 +6,8 @@
 --
 -- Index: sample_pkey, a range.
 select distinct on (date_bin(:step_us * interval '1 microsecond', s.at, 'epoch')) s.at,
-  s.recorded, s.enqueued, s.completed, s.failed, s.owed, s.owed_age_ms, s.unfinished, s.batched
+  s.recorded, s.enqueued, s.completed, s.failed, s.owed, s.owed_age_ms, s.unfinished, s.batched,
+  s.failures
 from {schema}.sample s
 where s.at >= :since
 order by date_bin(:step_us * interval '1 microsecond', s.at, 'epoch'), s.at desc

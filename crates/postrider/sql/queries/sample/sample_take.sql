@@ -21,7 +21,7 @@ written as materialized (
 )
 
 insert into {schema}.sample (
-  at, recorded, enqueued, completed, failed, owed, owed_age_ms, unfinished, batched)
+  at, recorded, enqueued, completed, failed, owed, owed_age_ms, unfinished, batched, failures)
 select m.at, (select last_value from {schema}.event_seq),
   (select last_value from {schema}.job_id_seq),
   coalesce((select w.written from written w where w.parent = 'job_completed'), 0),
@@ -38,7 +38,8 @@ select m.at, (select last_value from {schema}.event_seq),
   end + (
     select coalesce(sum(b.further_jobs), 0)
     from {newest_batches(batches_max => 100000)} b),
-  (select last_value - (not is_called)::integer from {schema}.batched_count)
+  (select last_value - (not is_called)::integer from {schema}.batched_count),
+  (select last_value - (not is_called)::integer from {schema}.failure_count)
 from moment m
 where not exists (select from {schema}.sample s where s.at = m.at)
 on conflict do nothing

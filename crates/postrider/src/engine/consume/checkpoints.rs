@@ -24,7 +24,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use postrider_core::Outcome;
+use postrider_core::{EndReason, Outcome};
 use tokio::sync::watch;
 
 pub(super) use self::failures::StepError;
@@ -262,9 +262,11 @@ impl Checkpoints {
         Some(match self.suspension.get()? {
             Suspension::Until(until) => {
                 let delay = until.saturating_duration_since(Instant::now());
-                AttemptEnd::Outcome(Outcome::Snooze(delay))
+                AttemptEnd::PutOff { delay, reason: EndReason::Suspended }
             }
-            Suspension::Held(_, delay) => AttemptEnd::Outcome(Outcome::Snooze(*delay)),
+            Suspension::Held(_, delay) => {
+                AttemptEnd::PutOff { delay: *delay, reason: EndReason::Held }
+            }
             Suspension::Unrehearsable(_) => AttemptEnd::Outcome(Outcome::Snooze(Duration::ZERO)),
             Suspension::Unstored(error) => AttemptEnd::Outcome(Outcome::Retry(error.clone())),
             Suspension::Retry { error, delay } => {

@@ -48,7 +48,10 @@ pub(crate) async fn forecast(
         }
         Some(_) => None,
         None => match task.take_result(&context).await.take_end(0, 1) {
-            Some(AttemptEnd::Outcome(Outcome::Done(_) | Outcome::Snooze(_))) => None,
+            Some(
+                AttemptEnd::Outcome(Outcome::Done(_) | Outcome::Snooze(_))
+                | AttemptEnd::PutOff { .. },
+            ) => None,
             Some(AttemptEnd::Stopped(_)) => Some(failure("the worker has stopped")),
             end => {
                 let error = end.as_ref().and_then(AttemptEnd::failure);

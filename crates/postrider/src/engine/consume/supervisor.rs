@@ -486,6 +486,7 @@ impl Supervisor {
                 CallExit::Stopped(_) => end_after_stop(reported, call.was_asked_to_stop),
                 exit => reported.unwrap_or_else(|| self.end_without_result(exit)),
             };
+            job.result.has_timed_out = matches!(call.exit, CallExit::TimedOut(_));
             // Only a webhook's call has a report, and it has one job.
             job.result.report = call.result.report.take();
 
@@ -568,6 +569,9 @@ impl Supervisor {
 
         let is_duplicate = matches!(job.result.end, AttemptEnd::Duplicate);
         self.session.signals.counters.ended(outcome, is_duplicate, took);
+        if let Some(reason) = job.result.reason() {
+            self.session.signals.counters.ended_because(reason);
+        }
     }
 
     /// Passes jobs to the settler, which writes those that end alike in one transaction.

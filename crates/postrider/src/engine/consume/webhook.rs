@@ -51,7 +51,7 @@ impl Consumer for WebhookConsumer {
 
             match self.admit(delivery).await {
                 Ok((endpoint, _slot)) => self.send(delivery, &endpoint).await,
-                Err(outcome) => ended(outcome),
+                Err(end) => CallResult::of(end),
             }
         })
     }
@@ -72,28 +72,34 @@ impl WebhookConsumer {
     async fn admit(
         &self,
         delivery: &JobInput,
-    ) -> Result<(Arc<Loaded>, Option<SemaphorePermit<'_>>), Outcome> {
+    ) -> Result<(Arc<Loaded>, Option<SemaphorePermit<'_>>), AttemptEnd> {
         let Some(id) = delivery.key.as_deref().and_then(|key| key.parse().ok()) else {
-            return Err(Outcome::Discard("the job has no endpoint".into()));
+            return Err(AttemptEnd::Outcome(Outcome::Discard("the job has no endpoint".into())));
         };
 
         let endpoint = match self.loader.load(id).await {
             Ok(Lookup::Ready(endpoint)) => endpoint,
             Ok(Lookup::Closed(error)) => {
-                return Err(Box::pin(self.put_off(delivery, id, &error)).await);
+                return Err(AttemptEnd::Outcome(
+                    Box::pin(self.put_off(delivery, id, &error)).await,
+                ));
             }
-            Ok(Lookup::Gone) => return Err(Outcome::Discard("the endpoint was deleted".into())),
+            Ok(Lookup::Gone) => {
+                let error = "the endpoint was deleted".to_owned();
+                return Err(AttemptEnd::Unwanted { error, reason: crate::EndReason::Deleted });
+            }
             Err(error) => {
                 tracing::warn!(endpoint = id, %error, "could not load an endpoint");
-                return Err(Outcome::Snooze(AGAIN));
+                return Err(AttemptEnd::Outcome(Outcome::Snooze(AGAIN)));
             }
         };
 
         if let Some(reason) = &endpoint.disabled_reason {
-            return Err(Outcome::Discard(format!("the endpoint is disabled: {reason}")));
+            let error = format!("the endpoint is disabled: {reason}");
+            return Err(AttemptEnd::Unwanted { error, reason: crate::EndReason::Disabled });
         }
         let slot = endpoint.is_failing.then(|| self.slots_of_failing.try_acquire()).transpose();
-        Ok((endpoint, slot.map_err(|_| Outcome::Snooze(AGAIN))?))
+        Ok((endpoint, slot.map_err(|_| AttemptEnd::Outcome(Outcome::Snooze(AGAIN)))?))
     }
 
     /// Postpones a delivery whose endpoint's secret cannot be decrypted. This counts as an endpoint
@@ -233,10 +239,10 @@ impl WebhookConsumer {
 
         let hold = if failures.count < FAILURES_TO_HOLD { pause } else { pause.max(HOLD) };
         if !hold.is_zero() {
-            // `endpoint_recovered.sql` recognizes a requested hold by this ending.
-            let ending = if is_requested && hold == pause { " with Retry-After" } else { "" };
+            let is_requested = is_requested && hold == pause;
+            let ending = if is_requested { " with Retry-After" } else { "" };
             let reason = format!("{error}{ending}");
-            self.store.hold_endpoint(kind, id, &reason, failures.now + hold).await?;
+            self.store.hold_endpoint(kind, id, &reason, is_requested, failures.now + hold).await?;
         }
         self.store.judge_endpoint(&failures).await
     }

@@ -6,12 +6,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::value::RawValue;
 
-use super::end::{AttemptEnd, AttemptResult};
+use super::end::AttemptResult;
 use super::rule::{self, NextState, Outage, not_stored};
 use crate::jitter::chance;
 use crate::model::attempt::AttemptOutcome;
 use crate::store::{BatchRow, CountedAttempt, JobToEnd, JobToReschedule, Whereabouts, micros};
-use crate::{Error, JobLease};
+use crate::{EndReason, Error, JobLease};
 
 /// Outcomes grouped by the statement that writes them.
 #[derive(Default)]
@@ -79,6 +79,13 @@ impl Decisions {
         let AttemptResult { lease, may_be_settled, .. } = *result;
         let lane = result.terms.lane.map(|lane| lane.id);
 
+        let reason = match next {
+            // A failure while the database was down is no fault of the job.
+            NextState::Pending { outcome: AttemptOutcome::Unreached, .. } => EndReason::Unreachable,
+            // A consumer that is done has failed if its transaction did not commit.
+            _ => result.reason().unwrap_or(EndReason::Failed),
+        };
+
         match next {
             NextState::Completed(output) => match result.batch.filter(|_| output.is_none()) {
                 Some(batch) => self.completed_by_batch.entry(batch).or_default().push(lease),
@@ -89,16 +96,17 @@ impl Decisions {
                     lease,
                     delay_us: micros(delay),
                     outcome,
+                    reason,
                     error,
                     may_be_settled,
                     report: result.report.clone(),
                     blocks: lane.filter(|_| blocks_lane),
-                    has_crashed: matches!(result.end, AttemptEnd::Crashed { .. }),
                 });
             }
             NextState::Discarded { error, parks_lane } => self.ended.push(JobToEnd {
                 lease,
                 outcome: AttemptOutcome::Discarded,
+                reason,
                 error: Some(error),
                 may_be_settled,
                 report: result.report.clone(),

@@ -9,10 +9,10 @@ use serde_json::value::RawValue;
 use tokio::sync::oneshot;
 
 use super::unreached::Unreached;
-use crate::JobLease;
 use crate::engine::claim::{Occupant, ReservedSlots};
 use crate::model::attempt::AttemptOutcome;
 use crate::store::{AttemptBudget, BatchRow, ClaimPolicy, ClaimedJob, InLane};
+use crate::{EndReason, JobLease};
 
 /// How an attempt ended.
 #[derive(Debug, Clone)]
@@ -24,6 +24,10 @@ pub(crate) enum AttemptEnd {
     /// The worker exited or hung before it answered. That uses an attempt only if it had no other
     /// job. `delay` replaces the backoff.
     Crashed { error: String, delay: Option<Duration>, had_neighbours: bool },
+    /// A step sleeps or waits, or the job is held. Like a snooze, this uses no attempt.
+    PutOff { delay: Duration, reason: EndReason },
+    /// The delivery is discarded unsent, because its endpoint is disabled or deleted.
+    Unwanted { error: String, reason: EndReason },
     /// The receiver already had the event, from an attempt whose acknowledgement was lost.
     Duplicate,
     /// The receiver was unreachable, which is not the job's fault.
@@ -76,8 +80,8 @@ impl AttemptEnd {
             Self::Outcome(Outcome::Retry(_))
             | Self::Failed { .. }
             | Self::Crashed { had_neighbours: false, .. } => AttemptOutcome::Retry,
-            Self::Outcome(Outcome::Discard(_)) => AttemptOutcome::Discarded,
-            Self::Outcome(Outcome::Snooze(_)) => AttemptOutcome::Snoozed,
+            Self::Outcome(Outcome::Discard(_)) | Self::Unwanted { .. } => AttemptOutcome::Discarded,
+            Self::Outcome(Outcome::Snooze(_)) | Self::PutOff { .. } => AttemptOutcome::Snoozed,
             Self::Unreached(_) => AttemptOutcome::Unreached,
             Self::Stopped(_) | Self::Crashed { .. } => AttemptOutcome::Released,
             Self::Unstarted => AttemptOutcome::Unstarted,
@@ -110,6 +114,8 @@ pub(crate) struct AttemptResult {
     pub(crate) started_at: Option<Instant>,
     /// How long the consumer had the job, if it got it.
     pub(crate) took: Option<Duration>,
+    /// Whether the call took longer than its timeout.
+    pub(crate) has_timed_out: bool,
     /// Whether the consumer settled the job in its own transaction. If that transaction committed,
     /// the job is gone.
     pub(crate) may_be_settled: bool,
@@ -129,6 +135,7 @@ impl AttemptResult {
             end,
             started_at: None,
             took: None,
+            has_timed_out: false,
             may_be_settled: false,
             report: None,
             batch: None,
@@ -146,6 +153,26 @@ impl AttemptResult {
             is_batched: job.is_batched,
         };
         Self { batch: job.batch, ..Self::new(job.lease, terms, end) }
+    }
+
+    /// Returns why the attempt has ended, unless its consumer has done the job's work.
+    pub(crate) fn reason(&self) -> Option<EndReason> {
+        Some(match &self.end {
+            AttemptEnd::Outcome(Outcome::Done(_)) | AttemptEnd::Duplicate => return None,
+            AttemptEnd::Outcome(Outcome::Retry(_) | Outcome::Discard(_))
+            | AttemptEnd::Failed { .. } => {
+                if self.has_timed_out {
+                    EndReason::TimedOut
+                } else {
+                    EndReason::Failed
+                }
+            }
+            AttemptEnd::Outcome(Outcome::Snooze(_)) => EndReason::Snoozed,
+            AttemptEnd::PutOff { reason, .. } | AttemptEnd::Unwanted { reason, .. } => *reason,
+            AttemptEnd::Crashed { .. } => EndReason::Crashed,
+            AttemptEnd::Unreached(_) => EndReason::Unreachable,
+            AttemptEnd::Stopped(_) | AttemptEnd::Unstarted => EndReason::Stopped,
+        })
     }
 
     /// Returns the job's run, if its lease may have other jobs of its key.

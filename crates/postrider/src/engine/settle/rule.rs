@@ -54,7 +54,9 @@ pub(super) fn next(result: &AttemptResult, outage: Outage, chance: f64) -> NextS
 
         // Failures, which use an attempt.
         AttemptEnd::Outcome(Outcome::Retry(error)) => retry(error, None),
-        AttemptEnd::Outcome(Outcome::Discard(error)) => failed(terms, error, None, chance),
+        AttemptEnd::Outcome(Outcome::Discard(error)) | AttemptEnd::Unwanted { error, .. } => {
+            failed(terms, error, None, chance)
+        }
         AttemptEnd::Failed { error, delay, is_permanent } => {
             let delay = Some(DELAY_MAX.min(*delay));
             if *is_permanent { failed(terms, error, delay, chance) } else { retry(error, delay) }
@@ -65,7 +67,7 @@ pub(super) fn next(result: &AttemptResult, outage: Outage, chance: f64) -> NextS
         AttemptEnd::Crashed { error, delay, had_neighbours: true } => {
             pending(delay.unwrap_or_default(), AttemptOutcome::Released, Some(error))
         }
-        AttemptEnd::Outcome(Outcome::Snooze(wait)) => {
+        AttemptEnd::Outcome(Outcome::Snooze(wait)) | AttemptEnd::PutOff { delay: wait, .. } => {
             pending(DELAY_MAX.min(*wait), AttemptOutcome::Snoozed, None)
         }
         AttemptEnd::Unreached(reason) => unreached(terms, reason, outage, chance),

@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::Serialize;
 use time::OffsetDateTime;
 
+use crate::EndReason;
 use crate::model::attempt::AttemptOutcome;
 
 /// The upper bounds of [`Counts::attempt_buckets`], in milliseconds.
@@ -33,6 +34,15 @@ pub struct Counts {
     pub attempt_buckets: [u64; 11],
     /// The total duration of all attempts, in milliseconds.
     pub attempt_ms: u64,
+    by_reason: [u64; EndReason::ALL.len()],
+}
+
+impl Counts {
+    /// Returns how many attempts have ended for this reason.
+    #[must_use]
+    pub fn ended_because(&self, reason: EndReason) -> u64 {
+        self.by_reason[reason as usize]
+    }
 }
 
 /// The result of [`crate::EngineBuilder::run_once`].
@@ -67,6 +77,7 @@ pub(crate) struct Counters {
     duplicates: AtomicU64,
     buckets: [AtomicU64; 11],
     attempt_us: AtomicU64,
+    by_reason: [AtomicU64; EndReason::ALL.len()],
 }
 
 impl Counters {
@@ -93,6 +104,10 @@ impl Counters {
         self.attempt_us.fetch_add(took_us, Ordering::Relaxed);
     }
 
+    pub(crate) fn ended_because(&self, reason: EndReason) {
+        self.by_reason[reason as usize].fetch_add(1, Ordering::Relaxed);
+    }
+
     pub(crate) fn snapshot(&self) -> Counts {
         let value = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         Counts {
@@ -104,6 +119,7 @@ impl Counters {
             stopped: value(&self.stopped),
             attempt_buckets: self.buckets.each_ref().map(value),
             attempt_ms: value(&self.attempt_us) / 1000,
+            by_reason: self.by_reason.each_ref().map(value),
         }
     }
 }

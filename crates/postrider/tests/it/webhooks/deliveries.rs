@@ -52,6 +52,12 @@ async fn a_failed_attempt_is_kept_with_what_came_back_and_the_next_has_the_same_
     stage.fixture.record("a.b", "x").await;
     receiver.wait_for(1).await;
     stage.wait_settled().await;
+    for (state, found) in [(JobView::Pending, 1), (JobView::Scheduled, 0)] {
+        let filter = DeliveryFilter { state: Some(state), ..DeliveryFilter::default() };
+        let log = stage.endpoints.deliveries(created.endpoint.id, &filter).await.unwrap();
+        assert_eq!(log.items.len(), found, "{state}");
+    }
+
     engine.advance_clock(Duration::from_secs(6));
     stage.fixture.wait_finished().await;
     engine.shutdown().await;

@@ -7,7 +7,7 @@
 with {selected_finished},
 
 able as materialized (
-  {retryable_jobs(jobs => picked)}
+  {retryable_jobs(jobs => picked, error => :error, is_by_id => false)}
 )
 
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from able) as changed

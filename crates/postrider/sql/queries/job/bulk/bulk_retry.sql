@@ -1,7 +1,10 @@
 -- Retries the selected finished jobs of a chunk, like `job_retry`. The caller holds the routing
 -- lock in share mode.
 --
--- `job_selection` declares the parameters. Indexes: the primary key of job_history and
+-- Parameters:
+--   :is_by_id  boolean  whether the operator has named the job
+--
+-- `job_selection` declares the others. Indexes: the primary key of job_history and
 -- job_history_batches, a range in each partition.
 --
 -- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
@@ -9,7 +12,7 @@
 with {selected_finished},
 
 able as materialized (
-  {retryable_jobs(jobs => picked)}
+  {retryable_jobs(jobs => picked, error => :error, is_by_id => :is_by_id)}
 ),
 
 {retry_jobs(which => h.id = any(array(select id from able)))}

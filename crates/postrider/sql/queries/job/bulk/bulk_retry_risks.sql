@@ -1,7 +1,9 @@
--- Counts the selected ended jobs whose last event has been recorded, and those whose parent has
--- moved on. It reads the newest discarded jobs of the subscriptions with such an event. If there
--- are children, it reads those of all kinds too. With children or cancel events, it also reads the
--- newest cancelled jobs.
+-- Counts the selected ended jobs that a retry leaves out. Of the others, it counts those whose last
+-- event has been recorded, those whose parent has moved on, and the `end_risks`.
+--
+-- It reads the newest discarded jobs of the subscriptions with such an event or with order. If there
+-- are children, it reads those of all kinds too. It also reads the newest ended jobs of any
+-- subscription. `is_cut` says that an event, a parent or an order may have been missed.
 --
 -- `job_selection` declares the parameters. Indexes: job_discarded_of_subscription, the primary key
 -- of job_discarded, a_step_is_stored_once, and those of `step_of_child`.
@@ -15,7 +17,7 @@ discarded as materialized (
   select h.*
   from {schema}.subscription u
   cross join lateral (
-    select h.id, h.subscription_id, h.tenant, h.last_error, h.created_at, h.state::text as shown
+    select h.id, h.subscription_id, h.tenant, h.state, h.end_reason, h.last_error, h.created_at
     from {schema}.job_discarded h
     -- Compares with a range, so that only job_discarded_of_subscription has this order.
     where h.subscription_id between u.id and u.id
@@ -24,7 +26,9 @@ discarded as materialized (
       and h.id <= :up_to_id
     order by h.subscription_id desc, h.id desc
     limit :jobs_max) h
-  where (u.discard_event is not null or u.source = 'enqueue' and (select exist from children))
+  where (u.discard_event is not null
+      or u.lane_on_failure is not null
+      or u.source = 'enqueue' and (select exist from children))
     and (:subscription is null or u.name = :subscription)
     and (:states is null or 'discarded' = any(:states))
   limit :jobs_max
@@ -32,13 +36,20 @@ discarded as materialized (
 
 -- No index has only the cancelled jobs, so the discarded ones count towards this limit too.
 ended as materialized (
-  select h.id, h.subscription_id, h.tenant, h.last_error, h.created_at, h.state::text as shown
+  select h.id, h.subscription_id, h.tenant, h.state, h.end_reason, h.last_error, h.created_at
   from {schema}.job_discarded h
-  where (:states is null or 'cancelled' = any(:states))
-    and ((select exist from children)
-      or exists (select from {schema}.subscription u where u.cancel_event is not null))
+  where :states is null or :states && '{discarded,cancelled}'
   order by h.id desc
   limit :jobs_max
+),
+
+selected as materialized (
+  select l.*, {is_left_out(job => l, error => :error)} as is_left_out
+  from (
+    select seen.*, seen.state::text as shown
+    from (select * from discarded union select * from ended) seen) l
+  where {job_selection(job => l)}
+    and {reason_of(job => l)} not in ('erased', 'moved')
 )
 
 select
@@ -46,7 +57,18 @@ select
     as discard_events,
   count((select x.cancel_event_id from {schema}.job_step x where x.job_id = l.id and x.name = ''))
     as cancel_events,
-  count(*) filter (where {has_parent_moved_on(job => l.id)}) as left_children,
-  :jobs_max in ((select count(*) from discarded), (select count(*) from ended)) as is_cut
-from (select * from discarded union all select * from ended where shown = 'cancelled') l
-where {job_selection(job => l)}
+  count(*) filter (where (select exist from children) and {has_parent_moved_on(job => l.id)})
+    as left_children,
+  {end_risks(job => l)},
+  (select count(*) from selected where is_left_out) as left_out,
+  (select count(*) from ended) = :jobs_max as is_partial,
+  (select count(*) from discarded) = :jobs_max
+    or (select count(*) from ended) = :jobs_max
+      and (:states is null or 'cancelled' = any(:states))
+      and ((select exist from children) or exists (
+        select from {schema}.subscription u
+        where u.cancel_event is not null
+          or u.lane_on_failure is not null and (:subscription is null or u.name = :subscription)))
+    as is_cut
+from selected l
+where not l.is_left_out

@@ -4,6 +4,7 @@
 --   :ids      bigint[]  the jobs
 --   :tokens   bigint[]  the lease of each
 --   :states   text[]    for each, 'discarded' or 'cancelled'
+--   :reasons  text[]    why each has ended
 --   :errors   text[]    the error of each, or null
 --   :session  uuid      the session that ran them
 --   :reports  jsonb[]   the report of each attempt, or null
@@ -13,8 +14,8 @@
 with result as materialized (
   select *
   from unnest(
-    :ids::bigint[], :tokens::bigint[], :states::text[], :errors::text[], :reports::jsonb[])
-    r(id, token, state, error, report)
+    :ids::bigint[], :tokens::bigint[], :states::text[], :reasons::text[], :errors::text[],
+    :reports::jsonb[]) r(id, token, state, reason, error, report)
 ),
 
 -- Deletes the jobs that are still leased under their tokens.
@@ -34,7 +35,8 @@ gone as (
 
 -- Each of those jobs with its result.
 ended as not materialized (
-  select g.*, r.state::{schema}.job_state as final_state, r.error
+  select g.*, r.state::{schema}.job_state as final_state, r.error,
+    r.reason::{schema}.end_reason as final_reason
   from gone g
   join result r on r.id = g.id and r.token = g.lease_token
 ),
@@ -44,6 +46,7 @@ kept as (
     jobs => ended,
     state => j.final_state,
     at => {now},
+    reason => j.final_reason,
     error => coalesce(j.error, j.last_error),
     session => :session)}
 ),
@@ -51,8 +54,9 @@ kept as (
 -- Logs their attempts.
 logged as (
   insert into {schema}.job_attempt
-    (job_id, attempt, started_at, finished_at, session_id, outcome, error, report)
-  select g.id, g.attempt, g.started_at, {now}, :session, r.state, r.error, r.report
+    (job_id, attempt, started_at, finished_at, session_id, outcome, end_reason, error, report)
+  select g.id, g.attempt, g.started_at, {now}, :session, r.state, r.reason::{schema}.end_reason,
+    r.error, r.report
   from gone g
   join result r on r.id = g.id and r.token = g.lease_token
 )

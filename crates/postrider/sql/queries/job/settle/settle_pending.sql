@@ -9,8 +9,8 @@
 --   :ids        bigint[]  the jobs
 --   :tokens     bigint[]  the lease of each
 --   :delays_us  bigint[]  the time until each is due
---   :outcomes   text[]    for each, 'retry', 'snoozed', 'unreached', 'released' or 'unstarted';
---                         after a crash, 'crash retry' or 'crash released'
+--   :outcomes   text[]    for each, 'retry', 'snoozed', 'unreached', 'released' or 'unstarted'
+--   :reasons    text[]    why each attempt has ended
 --   :errors     text[]    the error of each, or null
 --   :session    uuid      the session that ran them
 --   :reports    jsonb[]   the report of each attempt, or null
@@ -20,16 +20,19 @@
 with result as materialized (
   select *
   from unnest(
-    :ids::bigint[], :tokens::bigint[], :delays_us::bigint[], :outcomes::text[], :errors::text[],
-    :reports::jsonb[]) r(id, token, delay, outcome, error, report)
+    :ids::bigint[], :tokens::bigint[], :delays_us::bigint[], :outcomes::text[], :reasons::text[],
+    :errors::text[], :reports::jsonb[]) r(id, token, delay, outcome, reason, error, report)
 ),
 
 -- Locks the jobs that are still leased under their tokens.
 locked as materialized (
   select j.id, j.attempt, j.started_at,
     j.cancel_requested_at is not null as cancelled,
-    r.delay, replace(r.outcome, 'crash ', '') as outcome, r.outcome like 'crash %' as has_crashed,
-    r.error, r.report
+    case
+      when j.cancel_requested_at is null then r.reason::{schema}.end_reason
+      else {reason_to_stop(job => j)}
+    end as reason,
+    r.delay, r.outcome, r.error, r.report
   from {schema}.job j
   join result r on r.id = j.id and r.token = j.lease_token
   where j.id = any(:ids)
@@ -48,7 +51,7 @@ locked as materialized (
 -- The outcomes without their reports, which can be large, because `back` reads this once for each
 -- job.
 decided as materialized (
-  select k.id, k.delay, k.outcome, k.has_crashed, k.error, k.report is not null as has_report
+  select k.id, k.delay, k.outcome, k.reason, k.error, k.report is not null as has_report
   from locked k
 ),
 
@@ -59,7 +62,7 @@ back as (
   set state = 'pending',
     lease_token = null,
     started_at = null,
-    (start_by, due_at, attempt, crashes, unreached_since, last_error) = (
+    (start_by, due_at, attempt, crashes, unreached_since, end_reason, last_error) = (
       select
         -- A debounced job that waits for its predecessor has not reached its handler.
         case when k.outcome = 'unstarted' or j.behind_job_id is not null then j.start_by end,
@@ -72,7 +75,7 @@ back as (
         end,
         case when k.outcome = 'retry' then j.attempt else j.attempt - 1 end,
         case
-          when k.has_crashed then least(coalesce(j.crashes, 0) + 1, 100)
+          when k.reason = 'crashed' then least(coalesce(j.crashes, 0) + 1, 100)
           when k.outcome not in ('retry', 'snoozed') then j.crashes
         end,
         case
@@ -81,6 +84,7 @@ back as (
           -- receiver.
           when k.outcome <> 'retry' and not k.has_report then j.unreached_since
         end,
+        case when k.outcome = 'unstarted' then j.end_reason else k.reason end,
         coalesce(k.error, j.last_error)
       from decided k
       where k.id = j.id
@@ -101,6 +105,7 @@ kept as (
     jobs => gone,
     state => 'cancelled',
     at => {now},
+    reason => {reason_to_stop(job => j)},
     error => coalesce((select k.error from locked k where k.id = j.id limit 1), j.last_error),
     session => :session)}
 ),
@@ -108,14 +113,14 @@ kept as (
 -- Logs the attempts that had started.
 logged as (
   insert into {schema}.job_attempt
-    (job_id, attempt, started_at, finished_at, session_id, outcome, error, report)
+    (job_id, attempt, started_at, finished_at, session_id, outcome, end_reason, error, report)
   select k.id, k.attempt, k.started_at, {now}, :session,
     case
       when k.cancelled then 'cancelled'
       when k.outcome = 'unreached' then 'snoozed'
       else k.outcome
     end,
-    k.error, k.report
+    k.reason, k.error, k.report
   from locked k
   where k.outcome <> 'unstarted'
 )

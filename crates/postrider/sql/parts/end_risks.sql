@@ -1,0 +1,9 @@
+-- Counts the finished jobs whose retry would go against the reason for which they ended.
+--
+-- Takes:
+--   {job}  a row of `job_history` that has not completed
+--
+-- Gives the aggregates `out_of_order`, `expired` and `superseded`.
+count(*) filter (where {has_key_gone_on(job => {job})}) as out_of_order,
+count(*) filter (where {reason_of(job => {job})} = 'expired') as expired,
+count(*) filter (where {reason_of(job => {job})} in ('replaced', 'obsolete')) as superseded

@@ -1,0 +1,45 @@
+-- Counts the due jobs that wait in each of some subscriptions. `jobs` is over `count_max` if there
+-- are more.
+--
+-- Parameters:
+--   :leased_max     bigint     the most leased jobs to look up
+--   :subscriptions  integer[]
+--   :count_max      bigint     the most jobs to count for each
+--
+-- Index: job_next, four ranges per subscription. One row per subscription.
+with {lease_running(ids_max => :leased_max)},
+
+{job_countable(leased => leased, ids_max => :leased_max)}
+
+-- Counts from the index alone where `by_index` allows it, and otherwise from the rows.
+select s.id,
+  case
+    when b.is_exact or b.is_bound and indexed.jobs > :count_max then indexed.jobs
+    else (
+      select c.jobs
+      from (
+        {count_jobs(
+          for_each => generate_series(1, 4) p(priority),
+          which => j.subscription_id = s.id
+            and j.priority = p.priority
+            and j.state = 'pending'
+            and j.due_at <= {now}
+            order by j.due_at desc, j.id desc,
+          rows_max => (select :count_max + 1))}) c)
+  end::bigint as jobs
+from by_index b
+cross join (
+  select s.id, count(r.id) as running
+  from unnest(:subscriptions) s(id)
+  left join running r on r.subscription_id = s.id and r.due_at <= {now}
+  group by s.id) s
+cross join lateral (
+  select count(*) - s.running as jobs
+  from (
+    select from generate_series(1, 4) p(priority)
+    cross join lateral (
+      select from {schema}.job j
+      where j.subscription_id = s.id and j.priority = p.priority and j.due_at <= {now}
+      order by j.due_at desc
+      limit :count_max + 1 + s.running) j
+    limit :count_max + 1 + s.running) j) indexed
