@@ -65,7 +65,13 @@ async fn an_import_brings_back_what_was_removed_only_when_asked() {
     repeated.says("created 1 of 5").says("was removed").says("left out 3");
     assert_eq!(program.count(COUNT).await, 3);
 
-    import(&program, &file, &["--recreate"]).await.code(0).says("created 3 of 5");
+    let for_script = import(&program, &file, &["--json"]).await.code(0);
+    assert_eq!(for_script.err.matches("pass --recreate").count(), 3, "{}", for_script.err);
+    for_script.complains("line 4: is left out");
+
+    let recreated = import(&program, &file, &["--recreate"]).await.code(0);
+    assert!(!recreated.err.contains("left out"), "{}", recreated.err);
+    recreated.says("created 3 of 5");
     assert_eq!(program.count(COUNT).await, 6);
 }
 

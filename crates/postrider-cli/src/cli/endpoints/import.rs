@@ -19,7 +19,7 @@ use crate::cli::output::{Output, Table, counted, safe, short};
 
 /// The maximum number of endpoints in a file.
 const ENDPOINTS_MAX: usize = 10_000;
-/// The check ends after this many invalid lines.
+/// The check ends after this many invalid lines. Only as many that are left out are named.
 const PROBLEMS_MAX: usize = 20;
 
 const HELP: &str = r#"Each line is a JSON object with url, types, secret and any other settings of
@@ -83,6 +83,8 @@ pub(super) async fn run(
             })?;
         }
     }
+
+    warn_about_removed(&imports);
 
     let items = imports.into_iter().map(|(position, import)| ReportedLine {
         line: position.line,
@@ -196,6 +198,25 @@ async fn warn_about_types(
     Ok(())
 }
 
+/// Warns of the lines that are left out, also where a script reads or drops the output.
+fn warn_about_removed(imports: &[(Position, EndpointImport)]) {
+    let mut left_out = imports.iter().filter(|(_, import)| is_left_out(&import.outcome));
+
+    for (position, _) in left_out.by_ref().take(PROBLEMS_MAX) {
+        fleet::note(&format!(
+            "warning: {position}: is left out, because its endpoint was deleted or got another \
+             URL; pass --recreate to create it again"
+        ));
+    }
+    if let more @ 1.. = left_out.count() {
+        fleet::note(&format!("warning: the same holds for {}", counted(more, "further line")));
+    }
+}
+
+fn is_left_out(outcome: &ImportOutcome) -> bool {
+    !outcome.is_new && outcome.id.is_none()
+}
+
 fn render(report: &Report, output: Output) -> String {
     let created = if report.dry_run { "would create" } else { "created" };
     let mut table = Table::new(output, &["LINE", "ID", "TENANT", "URL", "RESULT"]);
@@ -223,7 +244,7 @@ fn render(report: &Report, output: Output) -> String {
         );
     }
 
-    let removed = outcomes().filter(|outcome| !outcome.is_new && outcome.id.is_none()).count();
+    let removed = outcomes().filter(|outcome| is_left_out(outcome)).count();
     if removed > 0 {
         text += &format!(
             "left out {removed}, deleted or given another URL since; --recreate includes those\n"
