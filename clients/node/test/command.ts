@@ -116,6 +116,22 @@ test("the command", async (t) => {
     assert.equal(await fate(second, "completed"), "1");
   });
 
+  await t.test("starts no successor beside a retiring process with --no-overlap", async (t) => {
+    const worker = command(t, "shop.cjs --max-jobs 1 --grace 600 --no-overlap");
+    const job = await enqueue("slow");
+    await worker.says("slow has started");
+    await worker.says("is replaced once a retiring one has ended");
+
+    const children = childrenOf(worker.pid);
+    assert.equal(children.length, 1);
+    process.kill(Number(children[0]), "SIGWINCH");
+    assert.equal(await fate(job, "completed"), "1");
+    await worker.says("handling", 2);
+
+    worker.child.kill("SIGTERM");
+    assert.match(await worker.ends(), /^0: /);
+  });
+
   await t.test("reloads, minds the memory, and ends with its supervisor", async (t) => {
     const worker = command(t, "shop.cjs --reload --max-memory 1MiB");
     await worker.says("handling");
@@ -125,6 +141,7 @@ test("the command", async (t) => {
     write("shop.cjs", shop(2));
     assert.equal(await outputOf("version"), 2);
     await worker.says("it uses");
+    await worker.says("or pass --no-overlap");
     await worker.says("handling", 3);
 
     worker.child.kill("SIGKILL");

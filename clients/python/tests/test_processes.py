@@ -86,6 +86,7 @@ def test_a_process_is_replaced_at_its_limits_and_ends_with_its_supervisor(
     first = command.run_job("long")
     assert command.run_job() == command.run_job() == first
     command.says(f"{first}, because it has run 2 jobs")
+    command.says("or pass --no-overlap")
     (quick_project.folder / "gate").touch()
     command.says("handling")
 
@@ -112,6 +113,22 @@ def test_successors_start_at_once_up_to_a_bound(quick_project: Project) -> None:
     # The next has to wait for one of the two, which a crash ends like anything else.
     os.kill(first, signal.SIGKILL)
     assert "another" not in command.says(f"{first} was killed")
+    command.says("handling")
+
+    (quick_project.folder / "gate").touch()
+    command.process.terminate()
+    finished(command.process)
+
+
+def test_without_overlap_a_successor_waits_for_its_predecessor(quick_project: Project) -> None:
+    command = Command(quick_project, "processes.alone", "--max-jobs=1", "--no-overlap")
+    first = command.run_job("long")
+    assert command.run_job() == first
+    command.says(f"{first}, because it has run")
+
+    # Only a process that still has its slot is replaced after a crash.
+    os.kill(first, signal.SIGKILL)
+    assert "starting another" in command.says(f"{first} was killed")
     command.says("handling")
 
     (quick_project.folder / "gate").touch()

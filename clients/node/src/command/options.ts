@@ -24,6 +24,7 @@ Options:
   --processes N          Run this many processes, and replace any that ends
   --max-jobs N           Replace a process after this many jobs
   --max-memory SIZE      Replace a process above this, such as 512MiB
+  --no-overlap           Start a successor only after its process has ended
   --health-address HOST:PORT
                          Answer /health/live and /health/ready there
                          (POSTRIDER_HEALTH_ADDRESS)
@@ -46,6 +47,7 @@ const FLAGS = {
   processes: { type: "string" },
   "max-jobs": { type: "string" },
   "max-memory": { type: "string" },
+  "no-overlap": { type: "boolean" },
   "health-address": { type: "string" },
   reload: { type: "boolean" },
   "declare-only": { type: "boolean" },
@@ -80,6 +82,8 @@ export interface Options {
   maxJobs: number | undefined;
   /** In bytes. */
   maxMemory: number | undefined;
+  /** Whether a successor starts while a retiring process still finishes its jobs. */
+  overlaps: boolean;
   healthAddress: Address | undefined;
   reload: boolean;
   declareOnly: boolean;
@@ -124,6 +128,7 @@ export function parseOptions(words: string[]): Options | undefined {
     processes: count("processes", values.processes),
     maxJobs: count("max-jobs", values["max-jobs"]),
     maxMemory: bytes("max-memory", values["max-memory"]),
+    overlaps: !values["no-overlap"],
     healthAddress: healthAddress ? address("health-address", healthAddress) : undefined,
     reload: values.reload ?? false,
     declareOnly: values["declare-only"] ?? false,

@@ -50,6 +50,7 @@ export class Supervisor {
   readonly #slots: Slot[];
   /** The processes that have left their slots, and finish their jobs. At most one for each slot. */
   readonly #retiring = new Set<Process>();
+  #hasWarnedOfOverlap = false;
   /** Whether a process has become ready with the current code. */
   #hasStarted = false;
   #isStopping = false;
@@ -146,17 +147,29 @@ export class Supervisor {
       return;
     }
 
+    const retiringMax = this.#options.overlaps ? this.#slots.length : 0;
     for (const slot of this.#slots) {
-      if (!slot.process?.isRetiring || this.#retiring.size === this.#slots.length) continue;
+      if (!slot.process?.isRetiring || this.#retiring.size === retiringMax) continue;
 
       this.#retiring.add(slot.process);
       slot.process = undefined;
+      this.#warnOfOverlap();
     }
 
     // One process goes first, so that a mistake in the code or the settings is reported once.
     for (const slot of this.#hasStarted ? this.#slots : this.#slots.slice(0, 1)) {
       if (!slot.process && !slot.timer) this.#start(slot);
     }
+  }
+
+  #warnOfOverlap(): void {
+    if (!this.#options.maxMemory || this.#hasWarnedOfOverlap) return;
+
+    this.#hasWarnedOfOverlap = true;
+    console.error(
+      "a successor starts beside a retiring process, so there can be twice as many as " +
+        "--processes. Allow memory for that, or pass --no-overlap",
+    );
   }
 
   #start(slot: Slot): void {

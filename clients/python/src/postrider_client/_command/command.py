@@ -70,6 +70,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     )
     add("--max-jobs", "replace a process after this many jobs", type=count, metavar="N")
     add("--max-memory", "replace a process above this, such as 512MiB", type=size, metavar="SIZE")
+    add("--no-overlap", "start a successor only after its process has ended", action="store_true")
     add("--reload", "restart when a Python file changes; for development", action="store_true")
 
 
@@ -143,7 +144,12 @@ def work_alone(parsed: dict[str, Any], app: App, probe: Address | None) -> None:
 def supervise(parsed: dict[str, Any], folders: Iterable[Path], probe: Address | None) -> None:
     log_by_default()
     sources = Sources([Path.cwd(), *folders]) if parsed["reload"] else None
-    supervisor = Supervisor(parsed["processes"] or 1, sources)
+    supervisor = Supervisor(
+        parsed["processes"] or 1,
+        sources,
+        overlaps=not parsed["no_overlap"],
+        limits_memory=bool(parsed["max_memory"]),
+    )
     with serving_health(probe, supervisor.troubles):
         sys.exit(supervisor.run())
 

@@ -23,6 +23,10 @@ TICK = 0.1
 # The seconds before a crashed process is replaced. They double until one has lived for the longest.
 BACKOFF_MIN = 0.25
 BACKOFF_MAX = 10
+OVERLAP = (
+    "a successor starts beside a retiring process, so there can be twice as many as --processes. "
+    "Allow memory for that, or pass --no-overlap"
+)
 
 
 class Process:
@@ -75,10 +79,14 @@ class Slot:
 class Supervisor:
     """With `sources`, it replaces all processes when the code changes."""
 
-    def __init__(self, count: int, sources: Sources | None) -> None:
+    def __init__(
+        self, count: int, sources: Sources | None, *, overlaps: bool, limits_memory: bool
+    ) -> None:
         self._slots = [Slot() for _ in range(count)]
         self._retired: list[Process] = []
         """Those that finish their jobs beside a successor. There are no more than slots."""
+        self._retired_max = count if overlaps else 0
+        self._warns_of_overlap = limits_memory
         self._sources = sources
         self._has_started = self._is_stopping = False
         self._code = 0
@@ -150,9 +158,17 @@ class Supervisor:
                 process.link.close()
                 slot.process = None
                 self._after_exit(slot, process, code)
-            elif process.is_retiring and process.is_ready and len(self._retired) < len(self._slots):
-                self._retired.append(process)
+            elif (
+                process.is_retiring and process.is_ready and len(self._retired) < self._retired_max
+            ):
+                self._set_aside(process)
                 slot.process = None
+
+    def _set_aside(self, process: Process) -> None:
+        self._retired.append(process)
+        if self._warns_of_overlap and not self._is_stopping:
+            self._warns_of_overlap = False
+            log.warning(OVERLAP)
 
     def _collect_retired(self) -> None:
         for process in self._retired.copy():
