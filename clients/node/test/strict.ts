@@ -8,7 +8,14 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { z } from "zod";
-import { App, InvalidError, Recorder, type RunningJob, Suspended } from "../src/index.js";
+import {
+  App,
+  InvalidError,
+  Recorder,
+  type RunningJob,
+  Suspended,
+  stringify,
+} from "../src/index.js";
 import { project } from "./project.js";
 import { until } from "./server.js";
 import { failsUnawaited, HOUR, stepWorker } from "./step-worker.js";
@@ -196,6 +203,13 @@ test("an app without `strict`", async (t) => {
       await assert.rejects(typed.record(db, "typed", inexact), /data\.ns: /);
     },
   );
+});
+
+test("a warning of `stringify` names the variable, because no app reaches it", (t) => {
+  const warn = t.mock.method(console, "warn", () => {});
+
+  assert.equal(stringify({ ns: 1.7e18 }), '{"ns":1700000000000000000}');
+  assert.match(warn.mock.calls[0]?.arguments[0], /beyond 2\^53.*set POSTRIDER_STRICT=1/);
 });
 
 test("what no version has stored is refused without `strict` too", async () => {

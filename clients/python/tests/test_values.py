@@ -333,6 +333,16 @@ def test_without_strict_a_lost_field_is_logged_once(
     assert f"with `strict=True`, this would be refused: {warning}" in logged
 
 
+def test_a_warning_of_dumps_names_the_variable_because_no_app_reaches_it(
+    caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delenv("POSTRIDER_STRICT", raising=False)
+    dumps(Loose(cents=0, secret=pydantic.SecretStr("a")))
+
+    [logged] = caplog.messages
+    assert logged.endswith("set POSTRIDER_STRICT=1)")
+
+
 def test_without_strict_a_changed_value_is_still_refused(db: psycopg.Connection) -> None:
     with pytest.raises(InvalidError, match="this Reject would arrive as Approve"):
         arrival(db, Approve | Reject, Reject(1), strict=False)

@@ -25,6 +25,11 @@ export class Rules {
     return this.#strict ?? strictOfEnvironment();
   }
 
+  /** Whether only the variable decides, and no option of an app, as for `stringify`. */
+  get followsVariable(): boolean {
+    return this.#strict === undefined;
+  }
+
   /** Warns once for each place. `line` is a frame of the application, if it has one. */
   warn(message: string, place: string, line = ""): void {
     if (warnedPlaces.has(place + line) || warnedPlaces.size >= PLACES_MAX) return;

@@ -122,7 +122,8 @@ function write(root: unknown, field: string, rules: Rules, isResult = false): st
   /** Shows only the keys that look like fields, because others may be data. */
   function warn(key: string, problem: string): void {
     const shown = [...keys, key].slice(1).map((each) => (FIELD.test(each) ? each : "*"));
-    const message = `${[field, ...shown].join(".")} ${problem}`;
+    const variable = rules.followsVariable ? " (for this call, set POSTRIDER_STRICT=1)" : "";
+    const message = `${[field, ...shown].join(".")} ${problem}${variable}`;
 
     const here = new Error();
     Error.captureStackTrace(here, write);

@@ -36,7 +36,10 @@ def refuse_if_strict(strict: bool | None, error: InvalidError) -> None:
     """Raises the error, or else logs that `strict` would, once for each place."""
     if is_strict(strict):
         raise error
-    warn_of_strict(f"this would be refused: {error}")
+
+    # No app's `strict` reaches a call that leaves it to the variable, as `dumps` does.
+    variable = " (for this call, set POSTRIDER_STRICT=1)" if strict is None else ""
+    warn_of_strict(f"this would be refused: {error}{variable}")
 
 
 def warn_of_strict(difference: str) -> None:
