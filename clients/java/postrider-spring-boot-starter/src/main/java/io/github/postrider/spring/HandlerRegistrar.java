@@ -18,6 +18,8 @@ import io.github.postrider.Postrider;
 import io.github.postrider.PostriderException;
 import io.github.postrider.Subscription;
 import io.github.postrider.Worker;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 
 import org.springframework.beans.BeansException;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
@@ -33,6 +35,8 @@ import org.springframework.util.Assert;
  * Turns annotations into the worker's types, subscriptions, job kinds and periodic jobs.
  */
 final class HandlerRegistrar {
+
+	private static final Log logger = LogFactory.getLog(HandlerRegistrar.class);
 
 	private final ApplicationContext context;
 
@@ -186,6 +190,8 @@ final class HandlerRegistrar {
 			this.worker.withoutPeriodic(kind.name());
 		}
 		else if (!cron.isEmpty()) {
+			SpringCron.warningOfWeekdays(cron)
+				.ifPresent((warning) -> logger.warn("In the cron of " + kind.name() + ", " + warning));
 			Periodic periodic = Periodic.of(kind.name(), kind, SpringCron.forEngine(cron, this.rules.isStrict()))
 				.timeZone(SpringCron.zoneOf(resolve(job.zone())));
 			this.worker.periodic(withNumber(periodic, job.version(), Periodic::version));

@@ -6,6 +6,7 @@ import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TimeZone;
 import java.util.stream.Stream;
 
@@ -67,6 +68,24 @@ final class SpringCron {
 			fields[DAY_OF_WEEK] = "+" + fields[DAY_OF_WEEK];
 		}
 		return fields[DAY_OF_WEEK].equals(weekdays) ? cron : String.join(" ", fields);
+	}
+
+	/**
+	 * Returns a warning if a step of weekdays begins at an asterisk. Spring counts that
+	 * from Monday, while the engine and version 0.2 count from Sunday.
+	 */
+	static Optional<String> warningOfWeekdays(String cron) {
+		String[] fields = StringUtils.tokenizeToStringArray(cron, " ");
+		if (fields.length != 6 || !CronExpression.isValidExpression(cron)) {
+			return Optional.empty();
+		}
+
+		return Stream.of(fields[DAY_OF_WEEK].split(","))
+			.filter((item) -> item.matches("\\*/[2-7]"))
+			.findFirst()
+			.map((item) -> ("the weekdays %s are %s, as in @Scheduled, but were %s in version 0.2. "
+					+ "Write the days that you mean instead")
+				.formatted(item, weekdayItem(item), weekdayItem("0-6" + item.substring(1))));
 	}
 
 	/**

@@ -92,6 +92,16 @@ class CronTests {
 		assertThat(SpringCron.forEngine("0 0 0 1/1 * */2", false)).isEqualTo("0 0 0 1/1 * +MON,WED,FRI,SUN");
 	}
 
+	@Test
+	void weekdaysThatAnEarlierVersionCountedFromSundayGetAWarningWithBothMeanings() {
+		assertThat(SpringCron.warningOfWeekdays("0 0 0 * * */2").orElseThrow())
+			.contains("are MON,WED,FRI,SUN, as in @Scheduled, but were TUE,THU,SAT,SUN in");
+
+		for (String cron : List.of("0 0 0 * * */1", "0 0 0 */2 * 1-5/2", "0 0 * * */2", "nonsense")) {
+			assertThat(SpringCron.warningOfWeekdays(cron)).isEmpty();
+		}
+	}
+
 	/** Lets each schedule catch up with its latest ticks since 2010. */
 	private static void enqueueMissedTicks(List<String> crons, TestDatabase database, JdbcTemplate sql) {
 		JobKind<Object> kind = JobKind.of("tick", Object.class);
