@@ -23,6 +23,10 @@ pub(crate) enum Rule {
     Filter,
     /// The handler gets only the tenant's endpoints and their deliveries.
     Endpoints,
+    /// The handler lists only the tenant's objects, and has no filters of its own.
+    List,
+    /// The handler takes only receipts for the tenant's jobs.
+    Receipts,
     /// The object in the path must be the tenant's.
     Owner(Object),
     /// The body must name the same tenant.
@@ -57,7 +61,9 @@ impl Rule {
                 Self::Filter
             }
             ("GET", ["fleet", "search"] | ["schedules" | "timeline"]) => Self::Filter,
+            ("GET", ["backpressure" | "sources"]) => Self::List,
             ("GET", ["me"]) => Self::Same,
+            ("POST", ["pull", "acknowledge" | "extend" | "refuse" | "snooze"]) => Self::Receipts,
 
             ("POST", ["endpoints" | "replays" | "sources" | "subscriptions"]) => Self::Body,
             ("POST", ["events" | "jobs"] | ["events" | "jobs", "batch"]) => Self::Body,

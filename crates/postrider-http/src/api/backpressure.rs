@@ -42,7 +42,11 @@ struct SetBacklogLimit {
     responses((status = 200, description = "The limits and their backlogs.", body = BacklogLimits)),
 ))]
 async fn list(caller: As<Viewer>) -> Result<Json<BacklogLimits>, Problem> {
-    Ok(Json(BacklogLimits { limits: caller.redacted().backlog_limits().await? }))
+    let mut limits = caller.redacted().backlog_limits().await?;
+    if let Some(tenant) = caller.tenant() {
+        limits.retain(|limit| limit.scope == BacklogScope::Tenant && limit.name == tenant);
+    }
+    Ok(Json(BacklogLimits { limits }))
 }
 
 /// Limit the backlog of a tenant or type

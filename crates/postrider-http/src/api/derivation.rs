@@ -119,24 +119,28 @@ fn complete_schemas(document: &mut Value) {
     }
 }
 
-/// Adds the parameter `tenant` to the operations that name an object. The others have it as a
-/// filter, or in their body.
+/// Adds the parameter `tenant` to the operations that obey it without declaring it. The others
+/// have it as a filter, or in their body.
 fn describe_tenants(document: &mut Value) {
-    let parameter = json!({
-        "name": TENANT,
-        "in": "query",
-        "description": "Return 404 unless it belongs to this tenant.",
-        "required": false,
-        "schema": { "type": "string" },
-    });
-
     for (path, methods) in entries_mut(&mut document["paths"]) {
         for (method, operation) in entries_mut(methods) {
             let rule = Rule::of(&method.to_uppercase(), path.trim_start_matches("/v1"));
-            if matches!(rule, Rule::Endpoints | Rule::Owner(_)) {
-                let declared = operation["parameters"].as_array().into_iter().flatten();
-                operation["parameters"] = declared.chain([&parameter]).cloned().collect();
-            }
+            let description = match rule {
+                Rule::Endpoints | Rule::Owner(_) => "Return 404 unless it belongs to this tenant.",
+                Rule::Receipts => "Return 404 if a receipt is for a job of another tenant.",
+                Rule::List => "List only those of this tenant.",
+                Rule::Filter | Rule::Body | Rule::Same | Rule::Refused => continue,
+            };
+            let parameter = json!({
+                "name": TENANT,
+                "in": "query",
+                "description": description,
+                "required": false,
+                "schema": { "type": "string" },
+            });
+
+            let declared = operation["parameters"].as_array().into_iter().flatten();
+            operation["parameters"] = declared.chain([&parameter]).cloned().collect();
         }
     }
 }

@@ -333,6 +333,19 @@ pub(super) fn parse_receipts(receipts: &[String]) -> Result<Vec<Receipt>, Proble
     Ok(receipts.iter().map(|text| text.parse()).collect::<Result<_, postrider::Invalid>>()?)
 }
 
+/// Parses receipts. Fails if the request is limited to a tenant, and one is for another's job.
+async fn own_receipts(caller: &As<Consumer>, texts: &[String]) -> Result<Vec<Receipt>, Problem> {
+    let receipts = parse_receipts(texts)?;
+    let Some(tenant) = caller.tenant() else { return Ok(receipts) };
+
+    let owners = caller.redacted().receipt_tenants(&receipts).await?;
+    if owners.iter().all(|owner| owner == tenant) {
+        return Ok(receipts);
+    }
+    Err(Problem::not_found(format!("a receipt is for no job of the tenant `{tenant}`"))
+        .hint("no receipt was taken; send each with the tenant of its pull"))
+}
+
 /// Acknowledge handled events or jobs, so that they are not redelivered
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/pull/acknowledge", tag = "pull",
@@ -345,7 +358,7 @@ async fn acknowledge(
     caller: As<Consumer>,
     Body(done): Body<Receipts>,
 ) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
-    let receipts = parse_receipts(&done.receipts)?;
+    let receipts = own_receipts(&caller, &done.receipts).await?;
     let outputs = done.outputs.unwrap_or_else(|| vec![None; receipts.len()]);
     Ok(Json(caller.redacted().acknowledge_with(&receipts, &outputs).await?))
 }
@@ -364,7 +377,8 @@ async fn refuse(
 ) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let Refused { receipts, error, delay_ms, permanent } = refused;
     let refusal = Refusal { error, delay: delay_ms.map(Duration::from_millis), permanent };
-    Ok(Json(caller.redacted().refuse(&parse_receipts(&receipts)?, &refusal).await?))
+    let receipts = own_receipts(&caller, &receipts).await?;
+    Ok(Json(caller.redacted().refuse(&receipts, &refusal).await?))
 }
 
 /// Postpone events or jobs without using an attempt
@@ -380,7 +394,8 @@ async fn snooze(
     Body(body): Body<Snooze>,
 ) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let delay = Duration::from_millis(body.delay_ms);
-    Ok(Json(caller.redacted().snooze(&parse_receipts(&body.receipts)?, delay).await?))
+    let receipts = own_receipts(&caller, &body.receipts).await?;
+    Ok(Json(caller.redacted().snooze(&receipts, delay).await?))
 }
 
 /// Extend the lease of events or jobs
@@ -396,5 +411,6 @@ async fn extend(
     Body(body): Body<Extension>,
 ) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let lease = lease(body.lease_ms)?;
-    Ok(Json(caller.redacted().extend(&parse_receipts(&body.receipts)?, lease).await?))
+    let receipts = own_receipts(&caller, &body.receipts).await?;
+    Ok(Json(caller.redacted().extend(&receipts, lease).await?))
 }

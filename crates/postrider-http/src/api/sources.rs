@@ -8,6 +8,7 @@ use postrider::admin::{SourceUpdate, WebhookSource};
 use postrider::fields::Given;
 
 use super::resource::{Resource, resource};
+use crate::tenant::TENANT;
 use crate::{As, Body, Operator, Path, Problem, Viewer};
 
 pub(super) fn resource() -> Resource {
@@ -26,8 +27,11 @@ pub(super) fn resource() -> Resource {
     responses((status = 200, description = "All sources: up to 1,000.", body = Vec<WebhookSource>)),
 ))]
 async fn list(caller: As<Viewer>) -> Result<Json<Vec<WebhookSource>>, Problem> {
-    let all = caller.sources().list().await?;
-    Ok(Json(all.into_iter().map(|source| caller.with_own_path(source)).collect()))
+    let mut sources = caller.sources().list().await?;
+    if let Some(tenant) = caller.tenant() {
+        sources.retain(|source| source.values().text(TENANT) == tenant);
+    }
+    Ok(Json(sources.into_iter().map(|source| caller.with_own_path(source)).collect()))
 }
 
 /// Create a source of incoming webhooks

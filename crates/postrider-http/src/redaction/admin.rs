@@ -345,6 +345,9 @@ impl RedactedAdmin {
         /// The name of a tenant.
         fn schedule_tenant(id: i64) -> Option<String>;
 
+        /// The names of tenants.
+        fn receipt_tenants(receipts: &[Receipt]) -> Vec<String>;
+
         /// The names of subscriptions and job kinds, by token id.
         fn token_handles(ids: &[i32]) -> HashMap<i32, Vec<String>>;
     }

@@ -33,9 +33,20 @@ async fn fill(served: &Served, token: &str) -> i64 {
     program.count(&format!("select j.id {deliveries}")).await
 }
 
+/// Pulls through a path below `/v1/subscriptions`, and returns the receipts.
+async fn pull(served: &Served, token: &str, path: &str) -> Vec<Value> {
+    let options = json!({ "wait_ms": 20_000, "lease_ms": 600_000 });
+    let response = served.post(&format!("/v1/subscriptions/{path}"), token, &options).await;
+    let (_, events) = read_json(response).await;
+    events.as_array().unwrap().iter().map(|event| event["receipt"].clone()).collect()
+}
+
 /// Returns a body that is right for `acme`, as far as the tenant's check can tell.
-fn body_for(path: &str) -> Value {
+fn body_for(path: &str, receipt: &Value) -> Value {
     match path {
+        "/v1/pull/extend" => json!({ "receipts": [receipt], "lease_ms": 60_000 }),
+        "/v1/pull/snooze" => json!({ "receipts": [receipt], "delay_ms": 0 }),
+        _ if path.starts_with("/v1/pull/") => json!({ "receipts": [receipt] }),
         _ if path.ends_with("/batch") => json!([{ "tenant": "globex" }, { "tenant": "acme" }]),
         "/v1/deliveries/redeliver" => json!({ "endpoint": 1, "since": "2020-01-01T00:00:00Z" }),
         _ if path.contains('{') => json!({}),
@@ -48,6 +59,7 @@ async fn no_operation_reaches_another_tenant_than_that_of_the_query() {
     let served = Served::start().await;
     let token = served.token("backend", "admin").await;
     let delivery = fill(&served, &token).await.to_string();
+    let receipt = pull(&served, &token, "own/pull?tenant=acme").await.remove(0);
     let audited = "select count(*) from postrider.audit";
     let changes = served.program.count(audited).await;
 
@@ -68,14 +80,17 @@ async fn no_operation_reaches_another_tenant_than_that_of_the_query() {
 
         for method in methods.as_object().unwrap().keys() {
             let method: Method = method.to_uppercase().parse().unwrap();
-            let body = body_for(template);
+            let body = body_for(template, &receipt);
             let url = format!("{path}?tenant=globex{more}");
             let (status, answer) =
                 read_json(served.send(method.clone(), &url, &token, &body).await).await;
 
             let detail = answer["detail"].as_str().unwrap_or_default();
             let is_obeyed = match status {
-                StatusCode::OK => answer["items"] == json!([]) || path == "/v1/me",
+                StatusCode::OK => {
+                    [&answer, &answer["items"], &answer["limits"]].contains(&&json!([]))
+                        || path == "/v1/me"
+                }
                 StatusCode::BAD_REQUEST => detail.starts_with("tenant: "),
                 _ => status == StatusCode::NOT_FOUND,
             };
@@ -105,4 +120,54 @@ async fn no_operation_reaches_another_tenant_than_that_of_the_query() {
         let status = served.send(method.clone(), &url, &token, &body).await.status();
         assert_ne!(status, StatusCode::NOT_FOUND, "{method} {url}");
     }
+}
+
+#[tokio::test]
+async fn a_tenant_answers_only_for_its_own_events_even_if_they_share_a_batch() {
+    let served = Served::start().await;
+    let token = served.token("backend", "admin").await;
+    let program = &served.program;
+    program.ok(&["types", "declare", "a.b", "--external"]).await;
+    let batched = ["--type", "a.b", "--sink", "pull", "--batch", "10"];
+    program.ok(&[&["subscriptions", "create", "all"], &batched[..]].concat()).await;
+
+    let record =
+        "select postrider.record('a.b', 's', tenant => t) from unnest('{acme,globex}'::text[]) t";
+    program.client.batch_execute(record).await.unwrap();
+    let [of_acme, of_globex] = &pull(&served, &token, "all/pull").await[..] else { panic!() };
+
+    let acknowledge = async |tenant: &str, receipts: Value| {
+        let path = format!("/v1/pull/acknowledge?tenant={tenant}");
+        read_json(served.post(&path, &token, &json!({ "receipts": receipts })).await).await
+    };
+    assert_eq!(acknowledge("acme", json!([of_acme, of_globex])).await.0, StatusCode::NOT_FOUND);
+    assert_eq!(acknowledge("globex", json!([of_globex])).await.1, json!(["taken"]));
+    assert_eq!(acknowledge("acme", json!([of_acme])).await.1, json!(["taken"]));
+    assert_eq!(acknowledge("acme", json!([of_acme])).await.1, json!(["stale"]));
+}
+
+#[tokio::test]
+async fn a_tenant_lists_its_own_sources_and_backlog_limits() {
+    let served = Served::start().await;
+    let token = served.token("backend", "admin").await;
+    served.program.ok(&["types", "declare", "a.b"]).await;
+
+    for tenant in ["a.b", "globex"] {
+        let name = tenant.replace('.', "");
+        let source = json!({ "name": name, "preset": "github", "secret": "s3", "tenant": tenant });
+        assert!(served.post("/v1/sources", &token, &source).await.status().is_success());
+    }
+    for limited in ["tenant/a.b", "tenant/globex", "type/a.b"] {
+        let path = format!("/v1/backpressure/{limited}");
+        let limit = json!({ "backlog_max": 1_000 });
+        assert!(served.send(Method::PUT, &path, &token, &limit).await.status().is_success());
+    }
+
+    let fields = |list: &Value, field: &str| -> Value {
+        list.as_array().unwrap().iter().map(|item| item[field].clone()).collect()
+    };
+    let (_, sources) = read_json(served.get("/v1/sources?tenant=a.b", &token).await).await;
+    assert_eq!(fields(&sources, "name"), json!(["ab"]));
+    let (_, answer) = read_json(served.get("/v1/backpressure?tenant=a.b", &token).await).await;
+    assert_eq!(fields(&answer["limits"], "scope"), json!(["tenant"]));
 }

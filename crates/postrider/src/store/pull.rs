@@ -235,6 +235,12 @@ impl Store {
             .collect()
     }
 
+    /// The tenants of those of the jobs that still exist.
+    pub(crate) async fn tenants_of_pulled(&self, job_ids: &[i64]) -> Result<Vec<String>, Error> {
+        let rows = self.query(sql::PullTenants { job_ids: &job_ids }).await?;
+        rows.iter().map(|row| Ok(row.try_get("tenant")?)).collect()
+    }
+
     /// The jobs that were pulled together with some of `jobs`, and follow one of them in its key.
     pub(crate) async fn pulled_behind(
         &self,

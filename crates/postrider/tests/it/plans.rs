@@ -498,6 +498,7 @@ const NOT_HOT: &[&str] = &[
     "privileges_missing",
     "master_keys_in_use",
     "pull_end",
+    "pull_tenants",
     "doctor_pulled_types",
     "subscription_idle",
     "token_expiring",

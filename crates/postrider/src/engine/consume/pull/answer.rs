@@ -149,6 +149,16 @@ impl Admin {
         Ok(statuses(&leases, &running.map(|(lease, _)| lease).collect()))
     }
 
+    /// Returns the tenants of the jobs that receipts name, each once. A job that no longer exists
+    /// has none.
+    ///
+    /// # Errors
+    /// See [`Admin::acknowledge`].
+    pub async fn receipt_tenants(&self, receipts: &[Receipt]) -> Result<Vec<String>, Error> {
+        let job_ids = Vec::from_iter(leases_of(receipts)?.iter().map(|(_, lease)| lease.job_id));
+        self.store.tenants_of_pulled(&job_ids).await
+    }
+
     /// Returns the report that names the jobs whose data a refusal could quote: those of its
     /// receipts, and for a batched subscription all that were pulled with them.
     async fn neighbours(
