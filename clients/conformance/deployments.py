@@ -34,6 +34,8 @@ class Deployments:
             seeds = range(first, min(first + ROUND, count))
             self._play_silent(at_every_point(seeds, is_declared=False))
             self._play_declared(at_every_point(seeds, is_declared=True))
+
+        self._play_continued_rollback()
         return len(self._failed)
 
     def _play_silent(self, changes: list[Change]) -> None:
@@ -94,6 +96,36 @@ class Deployments:
             readers = {part.identity for part in parts if part.kind in ("step", "pair")}
             keys = set(filter(KEY.fullmatch, self._worker.reports(change.name, "effects")))
             self._expect(change, "keys", len(keys), len(readers))
+
+    def _play_continued_rollback(self) -> None:
+        """Version 1 is told to continue after a rollback. It ends the job whose steps it has."""
+        charges: dict[str, list[table.Fields]] = {
+            "fitting": [{"step": "charge"}],
+            "unfitting": [{"when": "new", "does": [{"step": "charge"}]}],
+        }
+        self._restart("new", version=2)
+        for name, charge in charges.items():
+            does = [*charge, {"sleep": "rest", "hours": 1}, {"step": "ship"}]
+            payload = {"name": name, "does": table.script(does, str)}
+            self._database.enqueue(payload, "null", {"kind": "test.job"})
+        self._wait("jobs do not sleep", lambda: self._database.rests(but=[]))
+
+        self._restart(version=1)
+        self._database.pass_a_day()
+        self._wait("jobs are not held", lambda: self._database.held() >= set(charges))
+
+        def has_continued() -> bool:
+            has_run = len(self._worker.reports("unfitting", "runs")) > 1
+            is_left = self._database.unfinished() == ["unfitting"]
+            return has_run and is_left and self._database.rests(but=[])
+
+        self._restart("continue", version=1)
+        self._wait("jobs do not continue after a rollback", has_continued)
+        self._stop()
+
+        effects = [self._worker.reports(name, "effects") for name in charges]
+        if effects != [["charge", "ship"], ["charge"]]:
+            raise RowError(f"the effects after a rollback are {effects}")
 
     def _run_to_points(self, changes: list[Change]) -> None:
         self._restart("old", "paused", version=1)

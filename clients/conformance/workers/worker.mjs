@@ -330,7 +330,7 @@ async function handleBatch(batch) {
   }
 }
 
-const app = new App({ strict: true });
+const app = new App({ strict: true, continueAfterRollback: isReleased("continue") });
 const signalled = app.event("test.signal");
 app.event("test.card.declined");
 const single = app.event("test.single", { data: script });

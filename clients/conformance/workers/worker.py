@@ -344,7 +344,7 @@ async def handle_batch(batch: Batch[Script]) -> None:
         await Run(script.name, delivery, batch).perform_all(script.batch_does)
 
 
-app = App(strict=True)
+app = App(strict=True, continue_after_rollback=(GATES / "continue").exists())
 signalled = app.event("test.signal")
 app.event("test.card.declined")
 single, batched, both = (

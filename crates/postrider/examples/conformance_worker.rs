@@ -596,6 +596,7 @@ pub(crate) async fn work() -> Result<(), Box<dyn Error + Send + Sync>> {
 
     let builder = Engine::builder(Database::new(&env::var("DATABASE_URL")?)?)
         .strict(true)
+        .continue_after_rollback(is_released("continue").is_ok_and(|is_open| is_open))
         .declare(EventType::new("test.signal")?)
         .declare(EventType::new("test.card.declined")?)
         .declare(EventType::new("test.single")?)

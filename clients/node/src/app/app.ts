@@ -107,6 +107,14 @@ export interface AppOptions<Strict extends boolean = boolean> {
   strict?: Strict | undefined;
 
   /**
+   * Lets this code go on with a job that a higher `version` has continued, once no worker with that
+   * version runs any more. Otherwise such a job is held.
+   * @defaultValue True if the environment variable `POSTRIDER_CONTINUE_AFTER_ROLLBACK` is `1` or
+   *   `true`, and otherwise false
+   */
+  continueAfterRollback?: boolean | undefined;
+
+  /**
    * Gets the library's own messages, such as the errors of handlers. The engine always writes its
    * messages to standard error.
    * @defaultValue A console that writes to standard error
@@ -195,6 +203,7 @@ export class App<Strict extends boolean = boolean> {
   readonly #fleet: Fleet | undefined;
   readonly #logger: Logger;
   readonly #rules: Rules;
+  readonly #continueAfterRollback: boolean | undefined;
   readonly #recorder: Recorder;
   readonly #reporter: SentryReporter | undefined;
   readonly #types = new Map<string, object>();
@@ -222,14 +231,19 @@ export class App<Strict extends boolean = boolean> {
 
   /**
    * Creates an app without connecting to anything.
-   * @throws An {@link InvalidError} if `schema`, `password`, `fleet`, `strict` or `sentry` is
-   *   invalid.
+   * @throws An {@link InvalidError} if `schema`, `password`, `fleet`, `strict`,
+   *   `continueAfterRollback` or `sentry` is invalid.
    */
   constructor(options: AppOptions<Strict> = {}) {
-    const { password } = options;
+    const { password, continueAfterRollback } = options;
     if (password !== undefined && typeof password !== "function") {
       throw invalid("password", "must be a function that returns the password");
     }
+
+    if (continueAfterRollback !== undefined && typeof continueAfterRollback !== "boolean") {
+      throw invalid("continueAfterRollback", "must be true or false");
+    }
+    this.#continueAfterRollback = continueAfterRollback;
 
     const schema = options.schema || process.env.POSTRIDER_SCHEMA || "postrider";
     this.#name = options.name;
@@ -971,6 +985,7 @@ export class App<Strict extends boolean = boolean> {
       protocol: 1,
       probes: true,
       strict: this.#rules.isStrict,
+      continue_after_rollback: this.#continueAfterRollback,
       ...settings,
       types: [...this.#types.values()],
       kinds: declaredIn("kinds"),

@@ -349,6 +349,7 @@ async fn a_held_job_shows_its_difference_everywhere_until_it_is_allowed() {
     program.wait_for_count("the job is held", held, 1).await;
 
     let why = "held, because version 1 would go on after version 2";
+    worker.engine.wait_for("POSTRIDER_CONTINUE_AFTER_ROLLBACK=1").await;
     program.ok(&["jobs", "show", "1"]).await.says(why).says("began with 1, needs 2");
     program.run(&["doctor"]).await.says("no worker has version 2 any more");
     program

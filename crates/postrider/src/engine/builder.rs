@@ -88,6 +88,8 @@ pub struct EngineBuilder {
     poll_only: bool,
     /// `None` leaves it to the environment.
     strict: Option<bool>,
+    /// `None` leaves it to the environment.
+    continue_after_rollback: Option<bool>,
     failure_hooks: FailureHooks,
     /// The last invalid setting. The builder's methods cannot fail, so the start reports it.
     problem: Option<Error>,
@@ -129,6 +131,7 @@ impl EngineBuilder {
             migrate: false,
             poll_only: false,
             strict: None,
+            continue_after_rollback: None,
             failure_hooks: FailureHooks::default(),
             problem: None,
             keys: None,
@@ -163,6 +166,23 @@ impl EngineBuilder {
     pub fn strict(mut self, is_strict: bool) -> Self {
         self.strict = Some(is_strict);
         self
+    }
+
+    /// Lets this engine go on with a job that a higher version of its handler has continued, once
+    /// no worker with that version runs any more. Otherwise such a job is held. Its runs are still
+    /// checked against its stored steps.
+    ///
+    /// The default is off, unless the variable `POSTRIDER_CONTINUE_AFTER_ROLLBACK` is `1` or
+    /// `true`.
+    #[must_use]
+    pub fn continue_after_rollback(mut self, continues: bool) -> Self {
+        self.continue_after_rollback = Some(continues);
+        self
+    }
+
+    fn continues_after_rollback(&self) -> Result<bool, Error> {
+        let variable = || crate::strict::switch_of_environment("POSTRIDER_CONTINUE_AFTER_ROLLBACK");
+        self.continue_after_rollback.map_or_else(variable, Ok)
     }
 
     /// Calls `hook` after each failed attempt of this engine's handlers, including a panic or a

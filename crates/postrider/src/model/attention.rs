@@ -165,7 +165,8 @@ impl ConcernKind {
             }
             Self::HeldJobs if details.get("needed_version").is_some_and(Value::is_i64) => {
                 "deploy that version again, or the older code under a higher version; or check \
-                 that the older code fits these jobs, and allow them"
+                 that the older code fits these jobs, and allow them or set \
+                 POSTRIDER_CONTINUE_AFTER_ROLLBACK=1 for its workers"
             }
             Self::HeldJobs => {
                 "deploy code that has their steps, or says that it renames or drops them; or \

@@ -34,7 +34,7 @@ pub enum DifferenceState {
     Held,
     /// An operator has let the job go on.
     Allowed,
-    /// The job went on, because its worker is not strict.
+    /// The job went on, because its worker is not strict, or continues after a rollback.
     Warned,
 }
 

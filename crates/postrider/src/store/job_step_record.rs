@@ -59,6 +59,16 @@ impl Store {
         self.query(query).await.map(drop)
     }
 
+    /// Returns whether a live process handles a running job's subscription with at least `version`.
+    pub(crate) async fn is_version_served(
+        &self,
+        job: JobLease,
+        version: i32,
+    ) -> Result<bool, Error> {
+        let query = sql::VersionServed { job_id: &job.job_id, version: &version };
+        Ok(self.only_row(query).await?.try_get("is_served")?)
+    }
+
     /// Notes that a running job is held, and returns the time until its next check.
     pub(crate) async fn hold_job(
         &self,

@@ -499,6 +499,7 @@ const NOT_HOT: &[&str] = &[
     "master_keys_in_use",
     "pull_end",
     "pull_tenants",
+    "version_served",
     "doctor_pulled_types",
     "subscription_idle",
     "token_expiring",

@@ -103,9 +103,13 @@ class App:
             example, a job is held if the code no longer matches its stored steps, and a payload is
             refused if it would lose a field. Set it in every new app. The default is the variable
             `POSTRIDER_STRICT`, or else false.
+        continue_after_rollback: Lets this code go on with a job that a higher `version` has
+            continued, once no worker with that version runs any more. Otherwise such a job is held.
+            The default is the variable `POSTRIDER_CONTINUE_AFTER_ROLLBACK`, or else false.
 
     Raises:
-        InvalidError: `schema`, `fleet`, `password` or `strict` is invalid.
+        InvalidError: `schema`, `fleet`, `password`, `strict` or `continue_after_rollback` is
+            invalid.
     """
 
     def __init__(
@@ -119,7 +123,10 @@ class App:
         parse_float: Callable[[str], object] = exact_float,
         encode: Encode | None = None,
         strict: bool | None = None,
+        continue_after_rollback: bool | None = None,
     ) -> None:
+        if not isinstance(continue_after_rollback, bool | None):
+            raise invalid("continue_after_rollback", "must be True or False")
         if not isinstance(fleet, Fleet | None):
             raise invalid("fleet", 'must be like Fleet(file="fleet.txt")')
         if not (password is None or callable(password)) or inspect.iscoroutinefunction(password):
@@ -131,6 +138,7 @@ class App:
         """The further databases to serve, or None to read the `POSTRIDER_FLEET` variables."""
         self._name = name
         self._password = password
+        self._continue_after_rollback = continue_after_rollback
         self.schema = schema or os.environ.get("POSTRIDER_SCHEMA") or "postrider"
         """The name of the PostgreSQL schema in which Postrider is installed."""
         quote(self.schema)
@@ -897,6 +905,8 @@ class App:
                 declared[each] for each in declared if each in handlers or not is_handled
             ]
 
+        if self._continue_after_rollback is not None:
+            line["continue_after_rollback"] = self._continue_after_rollback
         if self._timers:
             line["timers"] = list(self._timers.values())
         if batch_handlers := [name for name, handler in handlers.items() if handler.takes_batch]:

@@ -36,6 +36,7 @@ The setting `POSTRIDER` is a dictionary. Any other key than these raises `Improp
 | `DATABASE` | `"default"` | The alias in `DATABASES` of the database that holds the jobs |
 | `SCHEMA` | `POSTRIDER_SCHEMA`, or `"postrider"` | The schema in which Postrider is installed |
 | `STRICT` | `POSTRIDER_STRICT`, or false | `strict` of `App`. Set it in every new project |
+| `CONTINUE_AFTER_ROLLBACK` | Its variable, or false | `continue_after_rollback` of `App` |
 | `NAME` | None | `name` of `App` |
 | `PASSWORD` | None | A function that returns the engine's password; see `DatabaseLogin` |
 | `FLEET` | The `POSTRIDER_FLEET` variables | A `Fleet` of further databases. It needs `ALIASES` |

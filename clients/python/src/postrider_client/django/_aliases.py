@@ -12,7 +12,16 @@ from django.db import DEFAULT_DB_ALIAS, connections
 from .._base.fleet import MAIN, Database
 
 SETTINGS: dict[str, Any] = getattr(settings, "POSTRIDER", {})
-KEYS = ("NAME", "DATABASE", "SCHEMA", "FLEET", "ALIASES", "PASSWORD", "STRICT")
+KEYS = (
+    "NAME",
+    "DATABASE",
+    "SCHEMA",
+    "FLEET",
+    "ALIASES",
+    "PASSWORD",
+    "STRICT",
+    "CONTINUE_AFTER_ROLLBACK",
+)
 if unknown := SETTINGS.keys() - KEYS:
     raise ImproperlyConfigured(f"POSTRIDER takes {', '.join(KEYS)}, not {', '.join(unknown)}")
 DATABASE: str = SETTINGS.get("DATABASE", DEFAULT_DB_ALIAS)

@@ -76,6 +76,7 @@ app = DjangoApp(
     fleet=SETTINGS.get("FLEET"),
     password=SETTINGS.get("PASSWORD"),
     strict=SETTINGS.get("STRICT"),
+    continue_after_rollback=SETTINGS.get("CONTINUE_AFTER_ROLLBACK"),
 )
 """The project's `App`. Its engine connects with the parameters in Django's `DATABASES`.
 

@@ -87,6 +87,7 @@ impl EngineBuilder {
 
     async fn rehearsed_handlers(&self, store: &Store) -> Result<Handlers, Error> {
         let is_strict = self.strict.map_or_else(crate::strict::of_environment, Ok)?;
+        let continues_after_rollback = self.continues_after_rollback()?;
         let recorder = Arc::new(Recorder::new(&self.schema));
         let mut handlers = Handlers::new();
 
@@ -95,7 +96,12 @@ impl EngineBuilder {
             let name = names.current(&stored.declared.name);
             let own = self.subscriptions.iter().find(|own| names.current(&own.0.name) == name);
             if let Some((own, handler)) = own.filter(|(_, handler)| !handler.takes_batches) {
-                let mode = HandlerMode { version: own.version, is_strict, is_rehearsal: true };
+                let mode = HandlerMode {
+                    version: own.version,
+                    is_strict,
+                    continues_after_rollback,
+                    is_rehearsal: true,
+                };
                 let consumer = handler.clone().consumer(store, &recorder, mode);
                 handlers.insert(stored.id, (own.name.as_str().into(), consumer));
             }

@@ -73,6 +73,7 @@ impl EngineBuilder {
         }
 
         let is_strict = self.strict.map_or_else(crate::strict::of_environment, Ok)?;
+        let continues_after_rollback = self.continues_after_rollback()?;
         self.check_subscriptions()?;
         let function_slots = self.check_pool()?.function_slots;
         self.check_schema().await?;
@@ -81,8 +82,12 @@ impl EngineBuilder {
         let master_key_ids = self.check_master_keys(&store).await?;
         let recorder = Arc::new(Recorder::new(&self.schema));
         let declare = |(subscription, handler): (Subscription, Handler)| {
-            let mode =
-                HandlerMode { version: subscription.version, is_strict, is_rehearsal: false };
+            let mode = HandlerMode {
+                version: subscription.version,
+                is_strict,
+                continues_after_rollback,
+                is_rehearsal: false,
+            };
             Declared {
                 subscription,
                 occupies_connection: handler.occupies_connection(),

@@ -72,6 +72,7 @@ pub(super) enum Suspension {
 }
 
 /// What the judge, the handler and the supervisor share of a run's steps.
+#[expect(clippy::struct_excessive_bools, reason = "these are independent settings")]
 pub(super) struct Checkpoints {
     pub(super) store: Arc<Store>,
     /// `None` for a batch handler, which cannot suspend one of its jobs.
@@ -82,6 +83,7 @@ pub(super) struct Checkpoints {
     host: Host,
     is_strict: bool,
     stops_at_difference: bool,
+    continues_after_rollback: bool,
     is_rehearsal: bool,
     /// The version of the handler's code.
     version: i32,
@@ -108,6 +110,8 @@ pub(super) struct StepTerms {
     pub(super) host: Host,
     pub(super) is_strict: bool,
     pub(super) stops_at_difference: bool,
+    /// Whether a job that a higher version has run goes on once no worker has that version.
+    pub(super) continues_after_rollback: bool,
     pub(super) takes_batches: bool,
     pub(super) version: i32,
     /// Whether runs end where real work would begin, and store nothing.
@@ -132,6 +136,7 @@ impl Checkpoints {
             host: terms.host,
             is_strict: terms.is_strict,
             stops_at_difference: terms.stops_at_difference,
+            continues_after_rollback: terms.continues_after_rollback,
             is_rehearsal: terms.is_rehearsal,
             version: terms.version,
             earlier: earlier.filter(|_| !terms.takes_batches),
@@ -182,16 +187,44 @@ impl Checkpoints {
         Some(AttemptEnd::Outcome(Outcome::Snooze(delay?)))
     }
 
-    /// Returns the end of a job that a higher version has run.
+    /// Returns the difference of a run whose job a higher version has run.
+    fn lower_version(&self) -> Option<Difference> {
+        let highest =
+            self.earlier.map(|versions| versions.highest).filter(|it| *it > self.version)?;
+        let found = Difference::new(DifferenceKind::LowerVersion, Vec::new(), self.version);
+        Some(Difference { needed_version: Some(highest), ..found })
+    }
+
+    /// Returns the end of a job that a higher version has run, unless it goes on after a rollback.
     async fn refuse_lower_version(&self) -> Option<AttemptEnd> {
-        let highest = self.earlier?.highest;
-        if highest <= self.version {
+        let difference = self.lower_version()?;
+        let is_rolled_back = Box::pin(self.is_rolled_back(difference.needed_version?)).await;
+        if is_rolled_back && self.continues_after_rollback {
             return None;
         }
 
-        let found = Difference::new(DifferenceKind::LowerVersion, Vec::new(), self.version);
-        Box::pin(self.hold(Difference { needed_version: Some(highest), ..found })).await;
+        if is_rolled_back
+            && !self.is_rehearsal
+            && let Some(warning) = rules::warning_of_rollback(self, &difference)
+        {
+            tracing::warn!("{warning}");
+        }
+        Box::pin(self.hold(difference)).await;
         self.suspended_end()
+    }
+
+    /// Whether no worker has the version that the job needs. While one has, a deployment is under
+    /// way, and the job is left to that worker. A rehearsal looks past the end of its deployment.
+    async fn is_rolled_back(&self, needed_version: i32) -> bool {
+        let Some(lease) = self.lease.filter(|_| !self.is_rehearsal) else { return true };
+
+        match self.store.is_version_served(lease, needed_version).await {
+            Ok(is_served) => !is_served,
+            Err(error) => {
+                tracing::warn!(%error, job = lease.job_id, "a newer version's job is put off");
+                false
+            }
+        }
     }
 
     /// Ends the run without using an attempt, and tells operators why.

@@ -218,6 +218,7 @@ pub(crate) struct HandlerMode {
     /// The version of its declaration.
     pub(crate) version: i32,
     pub(crate) is_strict: bool,
+    pub(crate) continues_after_rollback: bool,
     pub(crate) is_rehearsal: bool,
 }
 
@@ -386,7 +387,7 @@ impl Handler {
         recorder: &Arc<Recorder>,
         mode: HandlerMode,
     ) -> Arc<dyn Consumer> {
-        let HandlerMode { version, is_strict, is_rehearsal } = mode;
+        let HandlerMode { version, is_strict, continues_after_rollback, is_rehearsal } = mode;
         let Self { code, takes_batches, completes_in_transaction, sends } = self;
         let host = match &code {
             HandlerCode::Function(Function::Plain(_)) => Host::Engine,
@@ -407,6 +408,7 @@ impl Handler {
             host,
             is_strict,
             stops_at_difference,
+            continues_after_rollback,
             takes_batches,
             version,
             is_rehearsal,

@@ -34,6 +34,7 @@ struct StartLine {
     /// What follows a difference from a job's record. By default, `strict` decides.
     on_difference: Option<OnDifference>,
     strict: Option<bool>,
+    continue_after_rollback: Option<bool>,
     name: Option<String>,
     concurrency: usize,
     queues: BTreeMap<String, usize>,
@@ -80,6 +81,7 @@ impl Default for StartLine {
             probes: false,
             on_difference: None,
             strict: None,
+            continue_after_rollback: None,
             name: None,
             concurrency: 10,
             queues: BTreeMap::new(),
@@ -111,6 +113,7 @@ pub(super) struct WorkerDeclarations {
     answers_probes: bool,
     on_difference: Option<OnDifference>,
     strict: Option<bool>,
+    continue_after_rollback: Option<bool>,
     name: Option<String>,
     /// The limit of each queue that has a handler.
     queues: BTreeMap<String, usize>,
@@ -160,6 +163,7 @@ impl WorkerDeclarations {
             answers_probes: line.probes,
             on_difference: line.on_difference,
             strict: line.strict,
+            continue_after_rollback: line.continue_after_rollback,
             name: line.name,
             queues,
             drain_limit: bounded(Duration::from_millis(line.grace_ms)),
@@ -189,6 +193,9 @@ impl WorkerDeclarations {
     pub(super) fn configure(&self, mut builder: EngineBuilder, link: &Arc<Link>) -> EngineBuilder {
         builder.fleet = builder.fleet.filter(|_| self.knows_fleets);
         builder = self.strict.into_iter().fold(builder, EngineBuilder::strict);
+        if let Some(continues) = self.continue_after_rollback {
+            builder = builder.continue_after_rollback(continues);
+        }
 
         if let Some(source) = self.password_source(link) {
             builder = builder.password_source(&source);

@@ -1,12 +1,14 @@
 //! A job remembers the versions that have run it, and its cancellation can be compensated.
 
+use std::time::Duration;
+
 use postrider::Job;
 use postrider::admin::Erasure;
 use serde_json::{Value, json};
 
 use super::changes::{A_DAY, ENQUEUE, NOTHING, charges, steps};
 use super::{Output, declared, kind};
-use crate::fixture::PATIENCE;
+use crate::fixture::{Fixture, PATIENCE};
 
 async fn tells_first_version(job: Job<Value>) -> Output {
     let version = job.steps().first_version();
@@ -51,6 +53,56 @@ async fn a_job_that_waits_for_a_running_worker_of_its_version_is_no_concern() {
     admin.resume_subscription("k").await.unwrap();
     fixture.wait_count("select count(*) from job_completed", 1).await;
     worker.shutdown().await;
+}
+
+/// Runs the due jobs with version 1, in a strict worker that continues after a rollback.
+async fn roll_back(fixture: &Fixture, names: &'static [&'static str]) {
+    let handler = move |job: Job<Value>| async move { steps(&job, names).await };
+    let worker = fixture.worker(kind(), handler).strict(true).continue_after_rollback(true);
+    worker.run_due().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_held_job_continues_after_a_rollback_if_its_worker_says_so_and_its_steps_fit() {
+    let fixture = declared().await;
+    fixture.strictly(ENQUEUE, 2, charges).await;
+    assert_eq!(fixture.after(A_DAY, charges).await, ["pending 0"]);
+
+    let rehearsed = || fixture.worker(kind(), charges);
+    assert!(!rehearsed().rehearse().await.unwrap().is_safe());
+    assert!(rehearsed().continue_after_rollback(true).rehearse().await.unwrap().is_safe());
+
+    roll_back(&fixture, &["pay", "rest", "ship"]).await;
+    let holds = "select hold ->> 'kind' from job_step where hold is not null";
+    assert_eq!(fixture.texts(holds).await, ["skipped_steps"]);
+
+    roll_back(&fixture, &["charge", "rest", "ship"]).await;
+    assert_eq!(fixture.count("select count(*) from job_completed").await, 1);
+    let record = ["charge", "rest", "ship", "version 1 went on after version 2"];
+    assert_eq!(fixture.record_of_job().await, record);
+    assert!(fixture.texts(holds).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_worker_that_continues_after_a_rollback_leaves_a_job_to_a_running_newer_one() {
+    let fixture = declared().await;
+    fixture.strictly(ENQUEUE, 2, charges).await;
+
+    // The newer worker's only slot is taken, so the job is left for the older one to claim.
+    let busy = async |job: Job<Value>| {
+        job.stop_requested().await;
+        Err("interrupted".into())
+    };
+    let newer = fixture.worker(kind().version(2), busy).queue("default", 1);
+    let newer = newer.drain_limit(Duration::from_millis(1)).start().await.unwrap();
+    fixture.sql(ENQUEUE).await;
+    fixture.wait_count("select count(*) from job where state = 'running'", 1).await;
+    fixture.sql("select advance_time('2 hours')").await;
+
+    roll_back(&fixture, &["charge", "rest", "ship"]).await;
+    let holds = "select hold ->> 'kind' from job_step where hold is not null";
+    assert_eq!(fixture.texts(holds).await, ["lower_version"]);
+    newer.shutdown().await;
 }
 
 #[tokio::test]

@@ -302,6 +302,7 @@ impl<C: Caller> Judge<'_, C> {
         self.cancellation.note(steps.is_job_cancelled);
         self.calls.load(steps);
         self.run.are_used.store(true, Ordering::Release);
+        self.note_rollback();
 
         for change in std::mem::take(&mut self.early_changes) {
             self.change_step(change);

@@ -8,6 +8,7 @@ use super::calls::{Call, Calls, Kind, Stage};
 use super::halt::{NAME_BYTES_MAX, about};
 use super::races::RaceResult;
 use super::{Checkpoints, Host, StepHalt, Work};
+use crate::model::difference::Difference;
 
 const OPEN_CALLS_MAX: usize = 2_000;
 const BRANCHES_MAX: usize = 100;
@@ -233,6 +234,16 @@ pub(in super::super) fn warning_of_timeout(run: &Checkpoints) -> Option<String> 
                    step renews it";
     let would_renew = !run.is_strict && run.open.stored() > 0 && run.open.timed_out().is_none();
     would_renew.then(|| first_warning(run, "timeout", problem))?
+}
+
+/// Returns a warning for a job that is held, because the version that it needs is rolled back.
+pub(super) fn warning_of_rollback(run: &Checkpoints, difference: &Difference) -> Option<String> {
+    let why = difference.describe();
+    let problem = format!(
+        "jobs are held, because {why}, which no worker has any more. To let them go on, set \
+         `continue_after_rollback` or POSTRIDER_CONTINUE_AFTER_ROLLBACK=1"
+    );
+    first_warning(run, &why, &problem)
 }
 
 /// Returns the words of a warning, unless this process has given it for the same place.

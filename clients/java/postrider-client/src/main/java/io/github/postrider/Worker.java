@@ -523,6 +523,16 @@ public final class Worker implements AutoCloseable {
 		}
 
 		/**
+		 * Lets this code go on with a job that a higher {@linkplain Policy#version
+		 * version} has continued, once no worker with that version runs any more.
+		 * Otherwise such a job is held. By default it is off, unless the variable
+		 * {@code POSTRIDER_CONTINUE_AFTER_ROLLBACK} is {@code 1} or {@code true}.
+		 */
+		public Builder continueAfterRollback(boolean continues) {
+			return with("continue_after_rollback", continues);
+		}
+
+		/**
 		 * Sets what to call when a started worker ends without having been stopped, for
 		 * example because its engine was killed. Use it to end the process, or to start
 		 * another worker once {@link Worker#running} is zero. By default the failure is

@@ -62,6 +62,7 @@ public final class ConformanceWorker {
 		DATABASE.setUrl(Program.create().jdbcUrl());
 		Worker.Builder builder = POSTRIDER.worker()
 			.strict(true)
+			.continueAfterRollback(isReleased("continue"))
 			.concurrency(50)
 			.migrate(false)
 			.grace(Duration.ofMillis(Long.parseLong(System.getenv("CONFORMANCE_GRACE_MS"))));

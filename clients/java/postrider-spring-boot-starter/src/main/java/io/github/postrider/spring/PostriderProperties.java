@@ -82,12 +82,14 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 	 * @param relay Whether to fan out events, enqueue periodic jobs and apply retention.
 	 * Some process must.
 	 * @param sinks Whether to also deliver to brokers and webhook endpoints.
+	 * @param continueAfterRollback Whether to go on with jobs that a higher version has
+	 * continued, once no worker has that version. Otherwise they are held.
 	 */
 	record WorkerSettings(@DefaultValue("true") boolean autoStartup, @Nullable Integer concurrency,
 			@DefaultValue Map<String, Integer> queues, @DefaultValue List<String> onlyQueues,
 			@DefaultValue("20s") Duration grace, @DefaultValue("10m") Duration stuckAfter,
 			@DefaultValue("15s") Duration backlogInterval, @Nullable String name, @DefaultValue("true") boolean relay,
-			@DefaultValue("false") boolean sinks) {
+			@DefaultValue("false") boolean sinks, @Nullable Boolean continueAfterRollback) {
 
 		void applyTo(Worker.Builder worker, int poolSize) {
 			// The other half of the pool is left for requests and inner transactions.
@@ -101,6 +103,9 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 			}
 			if (this.name != null) {
 				worker.name(this.name);
+			}
+			if (this.continueAfterRollback != null) {
+				worker.continueAfterRollback(this.continueAfterRollback);
 			}
 		}
 	}

@@ -126,6 +126,12 @@
  * turns off the gauges, and the warning of types that no subscription receives.</td>
  * </tr>
  * <tr>
+ * <td>{@code worker.continue-after-rollback}</td>
+ * <td>{@code false}</td>
+ * <td>Whether to go on with jobs that a higher version has continued, once no worker has
+ * that version. Otherwise they are held.</td>
+ * </tr>
+ * <tr>
  * <td>{@code worker.name}</td>
  * <td>The host and process id</td>
  * <td>The worker's name in the panel.</td>
