@@ -87,7 +87,7 @@ use time::OffsetDateTime;
 pub use access::TOKEN_LOCAL;
 pub use bulk::{BulkDone, BulkProgress};
 pub use citus::install_on_citus;
-pub use doctor::{Finding, Level, Limits, Report, examine, examine_with_keys};
+pub use doctor::{Examination, Finding, Level, Limits, Report, examine, examine_with_keys};
 #[cfg(feature = "webhook")]
 pub use endpoints::{EndpointCreated, EndpointMade, Endpoints, TestSent};
 #[cfg(feature = "webhook")]

@@ -118,8 +118,8 @@ pub(crate) use connection::{Connection, PooledConnection, PooledTransaction};
 #[cfg(feature = "webhook")]
 pub(crate) use delivery::Redelivery;
 pub(crate) use doctor::{
-    Backlog, Connections, Locks, Memory, OldSnapshot, Outage, PartitionInfo, ServerInfo,
-    SessionInfo, SessionState, Vacuumed,
+    BLOAT_BYTES_MIN, Backlog, Connections, FaultyIndex, Locks, Memory, OldSnapshot, Outage,
+    PartitionInfo, ServerInfo, SessionInfo, SessionState, Vacuumed,
 };
 #[cfg(feature = "webhook")]
 pub(crate) use endpoint_fanout::{Expanded, Expansion};

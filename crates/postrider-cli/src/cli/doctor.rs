@@ -10,8 +10,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
-use postrider::MasterKeys;
-use postrider::admin::{self, Finding, Level, Limits, Report};
+use postrider::admin::{Examination, Finding, Level, Limits, Report};
+use postrider::{Database, MasterKeys};
 use serde::Serialize;
 
 use super::Cli;
@@ -20,13 +20,15 @@ use super::context::Context;
 use super::failure::{FAILED, Failure};
 use super::fleet;
 use super::output::{Output, safe};
+use super::serve::EngineArgs;
 use super::web::WebArgs;
 use super::webhooks::keys_from_config;
 
 const AFTER_HELP: &str = "\
 Checks the server, the connection, the schema, the processes, the backlog, jobs,
-endpoints, the master key, table maintenance and the identity provider, and sends
-one notification to measure wake-up latency. Each finding is ok, a warning (needs
+endpoints, the master key, tables, indexes and the identity provider, and sends
+a notification to measure wake-up latency, also on the session URL. It reads the
+same variables and file as `serve`. Each finding is ok, a warning (needs
 attention) or a problem (something is broken; exit code 1). With a fleet, it
 checks every database, and compares their declarations.
 
@@ -49,14 +51,17 @@ pub(super) struct Args {
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let limits = Limits { held: Duration::from_secs(args.held.into()) };
-    let settings = context.config.effective_settings(&Cli::command()).unwrap_or_else(|failure| {
+    let settings = context.config.effective_settings(&Cli::command());
+    if let Err(failure) = &settings {
         eprintln!("warning: `postrider serve` would not start: {}", safe(failure.message()));
-        Vec::new()
-    });
+    }
+
+    let matches = context.config.serve_matches(&Cli::command()).ok();
+    let engine = matches.and_then(|matches| EngineArgs::from_arg_matches(&matches).ok());
     let keys = keys_from_config(&context.config);
     let redacts = context.config.is_set(&Cli::command(), "redact");
     let is_for_fleet = context.fleet().is_some();
-    let doctor = Doctor { limits, keys, settings, redacts, is_for_fleet };
+    let doctor = Doctor { limits, keys, settings, engine, redacts, is_for_fleet };
 
     if let Some(list) = fleet::list(context).await? {
         return Box::pin(across::run(&doctor, list, context)).await;
@@ -83,7 +88,9 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
 struct Doctor {
     limits: Limits,
     keys: Result<Option<MasterKeys>, Failure>,
-    settings: Vec<Setting>,
+    settings: Result<Vec<Setting>, Failure>,
+    /// The engine's settings, unless they are invalid.
+    engine: Option<EngineArgs>,
     /// Holds even if the settings are invalid, and so missing above.
     redacts: bool,
     is_for_fleet: bool,
@@ -92,14 +99,19 @@ struct Doctor {
 impl Doctor {
     async fn examine(&self, context: &Context) -> Result<Diagnosis, Failure> {
         let database = context.database()?;
-        let report = match &self.keys {
-            Ok(keys) => {
-                admin::examine_with_keys(&database, &context.schema, self.limits, keys.as_ref())
-                    .await?
-            }
-            Err(_) => admin::examine(&database, &context.schema, self.limits).await?,
-        };
+        let session_database = self.session_database(context);
 
+        let mut examination = Examination::new(&database, &context.schema, self.limits);
+        if let Ok(keys) = &self.keys {
+            examination = examination.master_keys(keys.as_ref());
+        }
+        if self.engine.as_ref().is_some_and(|engine| engine.poll_only) {
+            examination = examination.poll_only();
+        } else if let Ok(Some(direct)) = &session_database {
+            examination = examination.session_database(direct);
+        }
+
+        let report = examination.run().await?;
         let mut diagnosis = Diagnosis { report, settings: Vec::new() };
         if let Err(failure) = &self.keys {
             let advice = "correct POSTRIDER_MASTER_KEY or POSTRIDER_MASTER_KEY_FILE";
@@ -108,7 +120,14 @@ impl Doctor {
 
         // In a fleet, only the main database's diagnosis has the settings and the sign-in.
         if !self.is_for_fleet || context.listed().is_none() {
-            diagnosis.settings.clone_from(&self.settings);
+            diagnosis.settings = self.settings.as_ref().cloned().unwrap_or_default();
+            if let Some(failure) = self.settings.as_ref().err().or(session_database.as_ref().err())
+            {
+                // No problem, because a deployment may give `serve` other settings as flags.
+                let advice = "correct the setting; the checks that need it were left out";
+                let finding = invalid_setting("settings", failure, advice);
+                diagnosis.add(Finding { level: Level::Warning, ..finding });
+            }
             if let Some(finding) = examine_sign_in(&context.config).await {
                 diagnosis.add(finding);
             }
@@ -118,6 +137,14 @@ impl Doctor {
             diagnosis.report.findings.iter_mut().for_each(withhold_error);
         }
         Ok(diagnosis)
+    }
+
+    /// Returns the database of the session URL, if the engines of the examined one would use that.
+    /// Those of `up` and of a fleet's listed databases do not.
+    fn session_database(&self, context: &Context) -> Result<Option<Database>, Failure> {
+        let applies = context.listed().is_none() && context.config.development.url().is_none();
+        let engine = self.engine.as_ref().filter(|_| applies);
+        engine.map_or(Ok(None), |engine| engine.session_database(context))
     }
 }
 

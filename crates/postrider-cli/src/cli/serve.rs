@@ -79,7 +79,7 @@ pub(super) struct EngineArgs {
     /// pooler in transaction mode.
     #[arg(long, env = "POSTRIDER_POLL_ONLY", hide_env_values = true)]
     #[arg(conflicts_with = "session_url")]
-    poll_only: bool,
+    pub(super) poll_only: bool,
     /// A direct URL to the same database, used for LISTEN and session locks when DATABASE_URL
     /// points to a pooler in transaction mode.
     #[arg(long, env = "POSTRIDER_SESSION_URL", hide_env_values = true, value_name = "URL")]

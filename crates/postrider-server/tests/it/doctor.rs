@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use postrider_testkit::TestServer;
+use postrider_testkit::{TestServer, wait_until};
 use serde_json::Value;
 use tokio::process::Command;
 
-use crate::program::{Ended, Program, command, end};
+use crate::program::{Ended, PATIENCE, Program, command, end};
 
 /// The findings of one check.
 fn findings<'a>(report: &'a Value, check: &str) -> Vec<&'a Value> {
@@ -147,6 +147,7 @@ async fn a_healthy_instance_passes() {
         "inbox",
         "subscriptions",
         "autovacuum",
+        "indexes",
         "partitions",
         "default partitions",
     ] {
@@ -303,7 +304,7 @@ async fn a_table_that_is_not_vacuumed_is_found_with_its_dead_rows() {
     let dead = "insert into postrider.owed select n, now() from generate_series(1, 120000) n;
         delete from postrider.owed";
     program.client.batch_execute(dead).await.unwrap();
-    postrider_testkit::wait_until("statistics know of it", Duration::from_secs(30), async || {
+    wait_until("statistics know of it", Duration::from_secs(30), async || {
         let report = examine(&program).await;
         let (level, words) = first_of(&report, "autovacuum");
         let found = words.contains("overdue for owed: 120000 dead rows, last vacuum: never");
@@ -374,7 +375,7 @@ async fn the_faults_of_a_whole_server_are_found() {
     for statement in off {
         client.batch_execute(statement).await.unwrap();
     }
-    postrider_testkit::wait_until("the setting holds", Duration::from_secs(30), async || {
+    wait_until("the setting holds", Duration::from_secs(30), async || {
         let report = examine_at(&server.url(), &[]).await.json();
         let (level, words) = first_of(&report, "autovacuum");
         (level == "problem" && words.contains("whole server")).then_some(()).ok_or(words)
@@ -400,7 +401,7 @@ async fn the_faults_of_a_whole_server_are_found() {
     for statement in read_only {
         client.batch_execute(statement).await.unwrap();
     }
-    postrider_testkit::wait_until("the setting holds", Duration::from_secs(30), async || {
+    wait_until("the setting holds", Duration::from_secs(30), async || {
         let report = examine_at(&server.url(), &[]).await.json();
         let (level, words) = first_of(&report, "server");
         (level == "problem" && words.contains("read-only")).then_some(()).ok_or(words)
@@ -456,7 +457,7 @@ impl Pooler {
         let database = config.get_dbname().unwrap();
         let url = format!("postgres://anyone@127.0.0.1:{port}/{database}");
         let pooler = Self { _process: process, directory, url };
-        postrider_testkit::wait_until("the pooler answers", Duration::from_secs(30), async || {
+        wait_until("the pooler answers", Duration::from_secs(30), async || {
             let connected = tokio_postgres::connect(&pooler.url, tokio_postgres::NoTls).await;
             connected.map(|_| ()).map_err(|error| format!("{error:?}"))
         })
@@ -494,4 +495,200 @@ async fn an_instance_with_a_thousand_problems_lists_a_few_of_each() {
     program.client.batch_execute(many).await.unwrap();
     let report = examine(&program).await;
     expect(&report, "dead processes", "problem", &["and 490 more"]);
+}
+
+/// Runs the statement with which a check's advice ends.
+async fn follow_advice(program: &Program, report: &Value, check: &str) {
+    let advice = findings(report, check)[0]["advice"].as_str().unwrap();
+    let (_, statement) = advice.split_once("run: ").unwrap();
+    program.client.batch_execute(statement).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_bloated_index_is_a_warning_until_its_advice_is_followed_and_a_full_one_is_not() {
+    let program = Program::migrated().await;
+    // Nearly empty pages make a large index from few rows.
+    let burst = "alter index postrider.record_key_age set (fillfactor = 10);
+        insert into postrider.record_key (id, content_hash, seq, occurred_at)
+        select lpad(to_hex(n), 32, '0')::uuid, sha256(''), n, now() + n * interval '1 ms'
+        from generate_series(1, 600000) n";
+    program.db.client().await.batch_execute(burst).await.unwrap();
+    let size = "select pg_relation_size('postrider.record_key_age')";
+    assert!(program.count(size).await > 110_000_000);
+
+    expect(&examine(&program).await, "indexes", "ok", &[]);
+    program.client.batch_execute("vacuum analyze postrider.record_key").await.unwrap();
+    expect(&examine(&program).await, "indexes", "ok", &[]);
+
+    // The first rows stay. The statistics of a connection are complete once it has closed.
+    let drain = "delete from postrider.record_key where seq > 1000;
+        alter index postrider.record_key_age reset (fillfactor)";
+    program.db.client().await.batch_execute(drain).await.unwrap();
+    let report = wait_until("the statistics know of it", PATIENCE, async || {
+        program.client.batch_execute("vacuum analyze postrider.record_key").await.unwrap();
+        let report = program.ok(&["doctor", "--json"]).await.json();
+        let (level, words) = first_of(&report, "indexes");
+        (level == "warning").then_some(report).ok_or(words)
+    })
+    .await;
+    assert_eq!(findings(&report, "indexes").len(), 1);
+    expect(&report, "indexes", "warning", &["postrider.record_key_age is bloated"]);
+
+    follow_advice(&program, &report, "indexes").await;
+    expect(&examine(&program).await, "indexes", "ok", &[]);
+    assert!(program.count(size).await < 100_000);
+}
+
+#[tokio::test]
+async fn what_an_interrupted_rebuild_leaves_is_a_warning_until_its_advice_is_followed() {
+    let program = Program::migrated().await;
+    let writer = program.db.client().await;
+    writer.batch_execute("begin; lock postrider.owed in row exclusive mode").await.unwrap();
+    let rebuilder = program.db.client().await;
+    rebuilder.batch_execute("set lock_timeout = '100ms'").await.unwrap();
+    rebuilder.batch_execute("reindex index concurrently postrider.owed_pkey").await.unwrap_err();
+    writer.batch_execute("rollback").await.unwrap();
+
+    let report = program.ok(&["doctor", "--json"]).await.json();
+    expect(&report, "indexes", "warning", &["owed_pkey_ccnew is left"]);
+    follow_advice(&program, &report, "indexes").await;
+    expect(&examine(&program).await, "indexes", "ok", &[]);
+}
+
+#[tokio::test]
+async fn a_role_that_cannot_see_other_sessions_counts_them_and_says_what_it_has_not_seen() {
+    let program = Program::migrated().await;
+    let mut others = Vec::new();
+    for _ in 0..12 {
+        others.push(program.db.client().await);
+    }
+    let role = format!("r_{}", program.db.name());
+    let make = format!(
+        "create role {role} login password 'secret'; alter database {} connection limit 50",
+        program.db.name()
+    );
+    program.client.batch_execute(&make).await.unwrap();
+
+    let report = examine_at(&with_user(&program.db.url(), &role), &[]).await.json();
+    program.client.batch_execute(&format!("drop role {role}")).await.unwrap();
+    for finding in findings(&report, "connections") {
+        assert!(finding["numbers"]["used"].as_i64().unwrap() > 12, "{finding}");
+    }
+    expect(&report, "vacuum horizon", "ok", &["that this role can see"]);
+}
+
+#[tokio::test]
+async fn younger_snapshots_with_the_same_horizon_do_not_hide_the_oldest_transaction() {
+    let program = Program::migrated().await.with_owner();
+    let mut clients = Vec::new();
+    for _ in 0..12 {
+        clients.push(program.db.client().await);
+    }
+
+    // It is neither the first nor the last connection.
+    let oldest = clients.remove(6);
+    oldest.batch_execute("set application_name = oldest").await.unwrap();
+    for client in [&oldest].into_iter().chain(&clients) {
+        client.batch_execute("begin isolation level repeatable read; select 1").await.unwrap();
+    }
+
+    let report = program.ok(&["doctor", "--json", "--held", "0"]).await.json();
+    expect(&report, "vacuum horizon", "warning", &["(oldest, "]);
+}
+
+#[tokio::test]
+async fn a_thousand_live_processes_hide_neither_a_dead_nor_a_lost_one() {
+    let program = Program::migrated().await;
+    let sessions = "insert into postrider.session
+          (id, name, version, runs_relay, started_at, expires_at)
+        select gen_random_uuid(), 'live' || n, '0', true, now(), now() + interval '1 hour'
+        from generate_series(1, 1000) n;
+        insert into postrider.session
+          (id, name, version, runs_relay, started_at, expires_at, ended_at, end_reason)
+        values
+          (gen_random_uuid(), 'late', '0', true, now() - interval '1 day',
+            now() - interval '1 second', null, null),
+          (gen_random_uuid(), 'gone', '0', true, now(), now(), now(), 'lost')";
+    program.client.batch_execute(sessions).await.unwrap();
+
+    let report = examine(&program).await;
+    expect(&report, "dead processes", "warning", &["late"]);
+    expect(&report, "lost processes", "warning", &["gone"]);
+}
+
+#[tokio::test]
+async fn the_inbox_check_counts_owed_events_and_says_when_it_has_read_only_some_jobs() {
+    let program = Program::migrated().await;
+    program.ok(&["jobs", "declare", "mail"]).await;
+    let many = "select count(postrider.enqueue('mail')) from generate_series(1, 10001)";
+    program.client.batch_execute(many).await.unwrap();
+    expect(&examine(&program).await, "inbox", "ok", &["only the first 10000 jobs"]);
+
+    let owed = "insert into postrider.owed values (1, now() - interval '29 days')";
+    program.client.batch_execute(owed).await.unwrap();
+    expect(&examine(&program).await, "inbox", "warning", &["29 days"]);
+}
+
+#[tokio::test]
+async fn a_gap_among_the_partitions_is_a_warning_until_an_engine_has_run() {
+    let program = Program::migrated().await;
+    let day = "select name::text from postrider.partitions_of('event')
+        where day = (now() at time zone 'UTC')::date + 2";
+    let name: String = program.client.query_one(day, &[]).await.unwrap().get(0);
+    program.client.batch_execute(&format!("drop table postrider.{name}")).await.unwrap();
+    expect(&examine(&program).await, "partitions", "warning", &["postrider serve"]);
+
+    program.ok(&["serve", "--once"]).await;
+    expect(&examine(&program).await, "partitions", "ok", &[]);
+}
+
+#[tokio::test]
+async fn autovacuum_that_is_off_for_any_table_is_a_warning_until_its_advice_is_followed() {
+    let program = Program::migrated().await;
+    let off = "alter table postrider.lane set (autovacuum_enabled = false)";
+    program.client.batch_execute(off).await.unwrap();
+
+    let report = program.ok(&["doctor", "--json"]).await.json();
+    expect(&report, "autovacuum", "warning", &["disabled for lane"]);
+    follow_advice(&program, &report, "autovacuum").await;
+    expect(&examine(&program).await, "autovacuum", "ok", &[]);
+}
+
+/// Runs the doctor on a URL and with a variable. It must find no problem.
+async fn examine_with(url: &str, variable: &str, value: &str) -> Value {
+    let mut command = command(&["doctor", "--json"]);
+    command.env("DATABASE_URL", url).env(variable, value);
+    end(command).await.code(0).json()
+}
+
+#[tokio::test]
+async fn settings_with_which_the_server_would_not_start_are_a_warning() {
+    let program = Program::migrated().await;
+    for (variable, value) in [("POSTRIDER_POOL_SIZE", "0"), ("POSTRIDER_SESSION_URL", "direct")] {
+        let report = examine_with(&program.db.url(), variable, value).await;
+        expect(&report, "settings", "warning", &["would not start"]);
+    }
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs PgBouncer"]
+async fn behind_a_pooler_the_session_url_is_tried_and_polling_is_accepted() {
+    let program = Program::migrated().await;
+    let other = Program::empty().await;
+    let pooler = Pooler::start(&program.db.url(), "transaction").await;
+
+    for (session_url, level, words) in [
+        (program.db.url(), "ok", "arrived on the session URL"),
+        (other.db.url(), "warning", "gets no notifications from this database"),
+        (pooler.url.clone(), "warning", "leads to a pooler"),
+        (program.db.url().replace(program.db.name(), "missing"), "warning", "cannot be used"),
+    ] {
+        let report = examine_with(&pooler.url, "POSTRIDER_SESSION_URL", &session_url).await;
+        expect(&report, "wake-up", level, &[words]);
+        expect(&report, "pooler", level, &["session URL"]);
+    }
+
+    let report = examine_with(&pooler.url, "POSTRIDER_POLL_ONLY", "true").await;
+    expect(&report, "pooler", "ok", &["set to poll"]);
+    assert!(findings(&report, "wake-up").is_empty());
 }

@@ -54,7 +54,7 @@ async fn the_doctor_fails_for_each_sort_of_secret_that_the_keys_do_not_open() {
         run_with(&program, &format!("{key},{all}"), line).await.code(0);
     }
 
-    expect(&examine(&all).await.json(), "master key", "ok", &["opens all"]);
+    expect(&examine(&all).await.json(), "master key", "ok", &["encrypted with it"]);
     for ((owner, _), key) in sorts.iter().zip(&keys) {
         let report = examine(&all.replace(key, "")).await.code(1);
         let found = format!("the secrets of {owner} need the master key {}", id_of(key));
@@ -72,7 +72,7 @@ async fn the_doctor_fails_for_each_sort_of_secret_that_the_keys_do_not_open() {
     for (of_engines, own, level, words) in [
         (vec!["0badc0de"], &*all, "problem", "but the running engines have others"),
         (vec!["0badc0de", &right], &*all, "warning", "but some running engines have others"),
-        (vec![&right], "", "ok", "running engines open all"),
+        (vec![&right], "", "ok", "running engines have that of every"),
     ] {
         let start = "with ended as (delete from postrider.session)
             insert into postrider.session

@@ -2,6 +2,9 @@
 //!
 //! It fails only when the database is unreachable; everything else is a [`Finding`]. Checks change
 //! nothing and read a bounded number of rows. Every warning or problem comes with advice.
+//!
+//! Invariant: a finding that is `ok` claims only what its check has seen. If a limit or a missing
+//! privilege has hidden something, its words say so.
 
 mod adoptions;
 mod apps;
@@ -9,6 +12,7 @@ mod attention;
 mod backlog;
 mod clients;
 mod connection;
+mod indexes;
 mod master_keys;
 mod replays;
 mod schedules;
@@ -30,6 +34,7 @@ use serde::Serialize;
 use serde_json::Value;
 use time::OffsetDateTime;
 
+use self::connection::Listening;
 use self::master_keys::OwnKeys;
 use super::Admin;
 use crate::connect::{Pooling, TOO_MANY_CONNECTIONS};
@@ -132,7 +137,7 @@ pub async fn examine(
     schema: &Schema,
     limits: Limits,
 ) -> Result<Report, Error> {
-    report(database, schema, limits, OwnKeys::Unknown).await
+    Examination::new(database, schema, limits).run().await
 }
 
 /// Runs the checks of [`examine`], and also whether `keys` open all stored secrets. Without keys, a
@@ -146,33 +151,70 @@ pub async fn examine_with_keys(
     limits: Limits,
     keys: Option<&MasterKeys>,
 ) -> Result<Report, Error> {
-    report(database, schema, limits, keys.map_or(OwnKeys::Unset, OwnKeys::Set)).await
+    Examination::new(database, schema, limits).master_keys(keys).run().await
 }
 
-async fn report(
-    database: &Database,
-    schema: &Schema,
+/// The checks of [`examine`], for engines with certain settings.
+#[derive(Clone, Copy)]
+#[must_use]
+pub struct Examination<'a> {
+    database: &'a Database,
+    schema: &'a Schema,
     limits: Limits,
-    keys: OwnKeys<'_>,
-) -> Result<Report, Error> {
-    let findings = match run_checks(database, schema, limits, keys).await {
-        // No other check can run without a connection.
-        Err(error) if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) => {
-            vec![server::no_connection(&error)]
-        }
-        findings => findings?,
-    };
-
-    let level = findings.iter().map(|finding| finding.level).max().unwrap_or(Level::Ok);
-    Ok(Report { level, findings })
+    keys: OwnKeys<'a>,
+    listening: Listening<'a>,
 }
 
-async fn run_checks(
-    database: &Database,
-    schema: &Schema,
-    limits: Limits,
-    keys: OwnKeys<'_>,
-) -> Result<Vec<Finding>, Error> {
+impl std::fmt::Debug for Examination<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Examination").field("schema", self.schema).finish_non_exhaustive()
+    }
+}
+
+impl<'a> Examination<'a> {
+    /// Prepares the checks of a database and its schema.
+    pub fn new(database: &'a Database, schema: &'a Schema, limits: Limits) -> Self {
+        Self { database, schema, limits, keys: OwnKeys::Unknown, listening: Listening::OnMain }
+    }
+
+    /// Also checks that all stored secrets belong to `keys`. Without keys, a running engine must
+    /// have them.
+    pub fn master_keys(self, keys: Option<&'a MasterKeys>) -> Self {
+        Self { keys: keys.map_or(OwnKeys::Unset, OwnKeys::Set), ..self }
+    }
+
+    /// Also checks that notifications arrive at `database`, which engines have as their
+    /// [`session_database`](crate::EngineBuilder::session_database). A failure is a warning.
+    pub fn session_database(self, database: &'a Database) -> Self {
+        Self { listening: Listening::On(database), ..self }
+    }
+
+    /// Says that engines are [set to poll](crate::EngineBuilder::poll_only), so that a pooler in
+    /// transaction mode is no warning.
+    pub fn poll_only(self) -> Self {
+        Self { listening: Listening::Never, ..self }
+    }
+
+    /// Runs the checks.
+    ///
+    /// # Errors
+    /// See [`examine`].
+    pub async fn run(self) -> Result<Report, Error> {
+        let findings = match Box::pin(run_checks(self)).await {
+            // No other check can run without a connection.
+            Err(error) if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) => {
+                vec![server::no_connection(&error)]
+            }
+            findings => findings?,
+        };
+
+        let level = findings.iter().map(|finding| finding.level).max().unwrap_or(Level::Ok);
+        Ok(Report { level, findings })
+    }
+}
+
+async fn run_checks(examination: Examination<'_>) -> Result<Vec<Finding>, Error> {
+    let Examination { database, schema, limits, keys, listening } = examination;
     let name = database.application_name();
     let database = database.clone().with_purpose("doctor").pool_size(1).full_wait(Duration::ZERO);
     let client = database.connect().await?;
@@ -196,15 +238,15 @@ async fn run_checks(
         server::server(&info),
         server::clock(&info, before, after),
         server::connections(&connections),
-        connection::pooler(pooling, &info, database.port()),
-        connection::wake_up(&database, &store, pooling).await,
-        server::notifications(info.notification_queue_usage),
     ];
+    findings.extend(connection::findings(&database, &store, pooling, &info, listening).await);
+    findings.push(server::notifications(info.notification_queue_usage));
     if pooling == Pooling::Transaction {
         findings.push(connection::plans(&database, &client, schema).await?);
     }
     findings.extend(server::limits(&connections, &info.role));
-    findings.extend(server::horizon(&store.horizon_holders().await?, limits.held));
+    let holders = store.horizon_holders().await?;
+    findings.extend(server::horizon(&holders, limits.held, info.sees_all_sessions));
     findings.push(server::visibility(&info));
 
     findings.extend(check_schema(&client, &store, &info.role, keys).await?);
@@ -276,7 +318,7 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
         backlog::owed(&owed, &sessions),
         backlog::failing(&owed),
         backlog::poisoned(&owed),
-        backlog::inbox(admin.store.memory().await?),
+        backlog::inbox(admin.store.memory().await?, &owed),
         backlog::globs(&subscriptions),
         backlog::left_out(&subscriptions),
         backlog::filters(&subscriptions),
@@ -309,6 +351,7 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
     findings.extend(schedules::problems(admin).await?);
 
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));
+    findings.extend(indexes::findings(&admin.store.faulty_indexes().await?));
     findings.push(upkeep::partitions(&tables, &admin.store.schema));
     findings.push(upkeep::default_partitions(&tables));
     findings.push(storage::retention(&admin.retention().await?));

@@ -13,6 +13,12 @@ use crate::{Error, ErrorKind};
 /// Replication slots and standbys have no start time, so their age is judged in transactions.
 const OLD_HORIZON_TRANSACTIONS: i64 = 100_000;
 
+/// An index is bloated if it wastes this much. A busy queue fills less between two vacuums, and
+/// would do so again after a rebuild.
+pub(crate) const BLOAT_BYTES_MIN: i64 = 100_000_000;
+/// A bloated index is also at least this many times as large as its rows need.
+const BLOAT_FACTOR_MIN: i64 = 5;
+
 /// Facts about the server and this connection.
 #[derive(Debug, Clone)]
 pub(crate) struct ServerInfo {
@@ -58,6 +64,8 @@ pub(crate) struct Memory {
     pub(crate) remembered_ms: i64,
     /// The age of the oldest event that is still to be delivered.
     pub(crate) oldest_age_ms: Option<i64>,
+    /// Whether there may be more jobs or failed fan-outs than were read.
+    pub(crate) is_partial: bool,
 }
 
 /// The demand for locks and the server's limit.
@@ -110,6 +118,8 @@ pub(crate) struct SessionInfo {
 pub(crate) struct PartitionInfo {
     pub(crate) table: String,
     pub(crate) days_ahead: i32,
+    /// The days ahead up to the first one without a partition.
+    pub(crate) days_covered: i32,
     pub(crate) in_default: Count,
 }
 
@@ -141,12 +151,25 @@ impl OldSnapshot {
 #[derive(Debug, Clone)]
 pub(crate) struct Vacuumed {
     pub(crate) table: String,
+    /// Whether every engine writes to it all the time, whatever features are in use.
+    pub(crate) is_always_busy: bool,
     pub(crate) dead: i64,
     pub(crate) vacuumed_ms: Option<i64>,
     pub(crate) enabled: bool,
     pub(crate) server_enabled: bool,
     /// The number of dead rows that triggers autovacuum.
     pub(crate) threshold: i64,
+}
+
+/// An index that is bloated, or that an interrupted rebuild has left.
+#[derive(Debug, Clone)]
+pub(crate) struct FaultyIndex {
+    /// The quoted name, with the schema.
+    pub(crate) name: String,
+    pub(crate) is_leftover: bool,
+    pub(crate) bytes: i64,
+    /// A generous estimate of its size after a rebuild.
+    pub(crate) needed_bytes: i64,
 }
 
 impl Store {
@@ -207,7 +230,7 @@ impl Store {
         let row = self.only_row(sql::DoctorInbox { scan_max: &COUNT_MAX }).await?;
         let remembered_ms = row.try_get("remembered_ms")?;
         let oldest_age_ms = row.try_get("oldest_age_ms")?;
-        Ok(Memory { remembered_ms, oldest_age_ms })
+        Ok(Memory { remembered_ms, oldest_age_ms, is_partial: row.try_get("is_partial")? })
     }
 
     /// The subscriptions whose sinks are unreachable, longest outage first.
@@ -264,6 +287,7 @@ impl Store {
                 Ok(PartitionInfo {
                     table: row.try_get("parent")?,
                     days_ahead: row.try_get("days_ahead")?,
+                    days_covered: row.try_get("days_covered")?,
                     in_default: Count::of(row.try_get("in_default")?),
                 })
             })
@@ -288,13 +312,14 @@ impl Store {
             .collect()
     }
 
-    /// How autovacuum treats the tables that change most.
+    /// How autovacuum treats each table.
     pub(crate) async fn vacuumed(&self) -> Result<Vec<Vacuumed>, Error> {
         let rows = self.query(sql::DoctorVacuum).await?;
         rows.iter()
             .map(|row| {
                 Ok(Vacuumed {
                     table: row.try_get("table")?,
+                    is_always_busy: row.try_get("is_always_busy")?,
                     dead: row.try_get("dead")?,
                     vacuumed_ms: row.try_get("vacuumed_ms")?,
                     enabled: row.try_get("enabled")?,
@@ -303,6 +328,21 @@ impl Store {
                 })
             })
             .collect()
+    }
+
+    /// The bloated indexes and the leftovers of rebuilds, largest first.
+    pub(crate) async fn faulty_indexes(&self) -> Result<Vec<FaultyIndex>, Error> {
+        let query =
+            sql::DoctorIndexes { waste_min: &BLOAT_BYTES_MIN, factor_min: &BLOAT_FACTOR_MIN };
+        let read = |row: &Row| {
+            Ok(FaultyIndex {
+                name: row.try_get("name")?,
+                is_leftover: row.try_get("is_leftover")?,
+                bytes: row.try_get("bytes")?,
+                needed_bytes: row.try_get("needed_bytes")?,
+            })
+        };
+        self.query(query).await?.iter().map(read).collect()
     }
 
     /// Runs a statement that always returns exactly one row.

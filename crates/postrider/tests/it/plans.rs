@@ -403,6 +403,7 @@ const NOT_HOT: &[&str] = &[
     "doctor_connections",
     "doctor_horizon",
     "doctor_inbox",
+    "doctor_indexes",
     "doctor_locks",
     "doctor_master_keys",
     "doctor_moved",

@@ -43,5 +43,6 @@ cross join (
   from pg_roles r, pg_database d
   where r.rolname = current_user and d.datname = current_database()
 ) may
-where a.backend_type = 'client backend'
+-- The type of another role's process may be hidden. A client's has a database and a role.
+where coalesce(a.backend_type = 'client backend', a.datid is not null and a.usesysid is not null)
 group by may.role, may.role_most, may.database_most, may.use_reserved

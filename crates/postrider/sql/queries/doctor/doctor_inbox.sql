@@ -9,10 +9,11 @@ select (extract(epoch from s.inbox_retention) * 1000)::bigint as remembered_ms,
   (
     extract(epoch from clock_timestamp() + :clock_shift * interval '1 microsecond' - oldest.at)
       * 1000
-  )::bigint as oldest_age_ms
+  )::bigint as oldest_age_ms,
+  oldest.rows_read >= :scan_max as is_partial
 from {schema}.setting s
 cross join (
-  select min(waiting.at) as at
+  select min(waiting.at) as at, count(*) as rows_read
   from (
     (select j.event_occurred_at as at from {schema}.job j order by j.id limit :scan_max)
     union all

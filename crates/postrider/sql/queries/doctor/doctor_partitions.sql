@@ -4,7 +4,8 @@
 -- Parameters:
 --   :count_max  bigint  where a count stops; it is one higher if there are more
 --
--- One row per table. `days_ahead` is -1 for a table without daily partitions.
+-- One row per table. `days_ahead` counts to the last partition, and is -1 if there is none.
+-- `days_covered` counts only to the first gap, and is -1 if today's is missing.
 with
 -- The events that a discarded or suspended job may need again.
 again as (
@@ -20,6 +21,13 @@ again as (
 
 select p.parent,
   coalesce(max(d.day) - (clock_timestamp() at time zone 'UTC')::date, -1) as days_ahead,
+  (
+    select min(n) - 1
+    from generate_series(0, 1000) n
+    where (clock_timestamp() at time zone 'UTC')::date + n
+      not in (select o.day from {schema}.partitions_of(p.parent) o where o.day is not null)
+      or n = 1000
+  ) as days_covered,
   max(p.in_default) as in_default
 from (
   values (

@@ -1,9 +1,8 @@
 -- Lists the sessions that are live, are overdue, have ended but still have leases, or were lost
--- within the last hour.
+-- within the last hour. Each state has its own limit of 1,000, so that none hides another.
 --
 -- Indexes: session_live, lease_of_session. Ended sessions are kept for two weeks and are few.
-select *
-from (
+with known as (
   select s.id, s.name,
     coalesce(s.client, s.version) as version,
     s.version <> 'pull' as is_engine, s.runs_relay, s.started_at,
@@ -26,6 +25,13 @@ from (
           where o.ended_at is null and o.name = s.name and o.id <> s.id
         )
     )
-) known
-where known.state is not null
-order by known.state = 'lost', known.started_at desc limit 1000
+)
+
+select *
+from (
+  select k.*, row_number() over (partition by k.state order by k.started_at desc) as nth
+  from known k
+  where k.state is not null
+) listed
+where listed.nth <= 1000
+order by listed.state = 'lost', listed.started_at desc

@@ -1,8 +1,9 @@
--- Reads whether autovacuum is on and, for each busy table, its own setting, dead rows, threshold
--- and last run.
+-- Reads whether autovacuum is on and, for each table, its own setting, dead rows, threshold and
+-- last run. Leaves out partitions, which retention drops whole.
 --
 -- Reads the catalog and the statistics.
-select t.name as table, coalesce(s.n_dead_tup, 0) as dead,
+select c.relname::text as table, coalesce(s.n_dead_tup, 0) as dead,
+  c.relname in ('owed', 'job', 'lease', 'session', 'fanout_failure') as is_always_busy,
   (
     extract(epoch from clock_timestamp() - greatest(s.last_autovacuum, s.last_vacuum)) * 1000
   )::bigint as vacuumed_ms,
@@ -13,9 +14,7 @@ select t.name as table, coalesce(s.n_dead_tup, 0) as dead,
     coalesce(o.scale, current_setting('autovacuum_vacuum_scale_factor')::float8)
       * greatest(c.reltuples, 0)
   )::bigint as threshold
-from unnest(array['owed', 'job', 'lease', 'session', 'fanout_failure'])
-  with ordinality t(name, nth)
-join pg_class c on c.oid = to_regclass({schema_literal} || '.' || quote_ident(t.name))
+from pg_class c
 left join pg_stat_user_tables s on s.relid = c.oid
 cross join lateral (
   select
@@ -26,4 +25,7 @@ cross join lateral (
       as scale
   from pg_options_to_table(c.reloptions) p
 ) o
-order by t.nth
+where c.relnamespace = to_regnamespace({schema_literal})
+  and c.relkind = 'r'
+  and not c.relispartition
+order by is_always_busy desc, c.relname

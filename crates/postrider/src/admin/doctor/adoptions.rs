@@ -61,7 +61,10 @@ fn finding(adoption: &Adoption) -> Finding {
             Finding::problem(CHECK, found, advice)
         }
         AdoptionState::Finished if adoption.recent == 0 => {
-            let found = format!("{table} has no recent events; if no writer is left, run: {undo}");
+            let found = format!(
+                "none of the newest 10,000 events is from {table}; if no writer is left, run: \
+                 {undo}"
+            );
             Finding::ok(CHECK, found)
         }
         // Other checks report failing deliveries.

@@ -2,7 +2,7 @@
 
 use super::{Finding, short_list};
 use crate::admin::reserved::is_reserved;
-use crate::model::count::Count;
+use crate::model::count::{COUNT_MAX, Count};
 use crate::model::duration::duration;
 use crate::model::subscription::SubscriptionInfo;
 use crate::store::{Backlog, Memory, Outage, SessionInfo, SessionState};
@@ -137,14 +137,17 @@ pub(super) fn poisoned(backlog: &Backlog) -> Finding {
 }
 
 /// Checks that the inbox retention covers the oldest event that may still be delivered.
-pub(super) fn inbox(memory: Memory) -> Finding {
-    let retention = duration(memory.remembered_ms);
-    let Some(age) = memory.oldest_age_ms else {
-        return Finding::ok("inbox", format!("retention is {retention}; no events are waiting"));
+pub(super) fn inbox(memory: Memory, backlog: &Backlog) -> Finding {
+    let mut lead = format!("retention is {};", duration(memory.remembered_ms));
+    if memory.is_partial {
+        lead.push_str(&format!(" only the first {COUNT_MAX} jobs were read, and among them"));
+    }
+
+    let Some(age) = memory.oldest_age_ms.max(backlog.oldest_age_ms) else {
+        return Finding::ok("inbox", format!("{lead} no events are waiting"));
     };
 
-    let found =
-        format!("retention is {retention}; the oldest waiting event is {} old", duration(age));
+    let found = format!("{lead} the oldest waiting event is {} old", duration(age));
     // Warn at 90 %, to leave the operator time to act.
     let finding = if age < memory.remembered_ms / 10 * 9 {
         Finding::ok("inbox", found)

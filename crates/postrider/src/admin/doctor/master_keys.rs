@@ -32,11 +32,11 @@ pub(super) fn findings(needed: &[NeededKey], own: OwnKeys<'_>) -> Vec<Finding> {
     }
 
     match own {
-        OwnKeys::Set(_) => vec![Finding::ok(CHECK, "it opens all stored secrets")],
+        OwnKeys::Set(_) => vec![Finding::ok(CHECK, "all stored secrets were encrypted with it")],
         OwnKeys::Unset => {
             vec![Finding::ok(
                 CHECK,
-                "none is set here, but running engines open all stored secrets",
+                "none is set here, but running engines have that of every stored secret",
             )]
         }
         OwnKeys::Unknown => Vec::new(),

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use super::Finding;
 use crate::Error;
-use crate::admin::{Admin, Replay, ReplayFilter};
+use crate::admin::{Admin, PAGE_MAX, Replay, ReplayFilter};
 
 /// How long a replay may be without progress.
 const STALLED_AFTER: Duration = Duration::from_secs(5 * 60);
 
 /// Returns a warning for each stalled replay.
 pub(super) async fn stalled(admin: &Admin) -> Result<Vec<Finding>, Error> {
-    let filter = ReplayFilter { unfinished: true, ..ReplayFilter::of(None) };
+    let filter = ReplayFilter { unfinished: true, limit: PAGE_MAX, ..ReplayFilter::of(None) };
     let replays = admin.replays(&filter).await?.items;
     let now = admin.now().await?;
     Ok(replays.iter().filter(|one| one.advanced_at + STALLED_AFTER < now).map(warning).collect())

@@ -32,7 +32,7 @@ pub(super) fn server(info: &ServerInfo) -> Finding {
         let advice = "Postrider requires PostgreSQL 14 or later";
         return Finding::problem("server", format!("version {} is too old", info.version), advice);
     }
-    Finding::ok("server", "accepts writes")
+    Finding::ok("server", "is a primary, and not read-only")
 }
 
 pub(super) fn clock(info: &ServerInfo, before: OffsetDateTime, after: OffsetDateTime) -> Finding {
@@ -53,7 +53,9 @@ pub(super) fn clock(info: &ServerInfo, before: OffsetDateTime, after: OffsetDate
         let advice = "synchronize both clocks with NTP; Postrider always uses the server's time";
         Finding::warning("clock", found, advice)
     } else {
-        Finding::ok("clock", format!("this machine and the server differ by {ms} ms"))
+        // A slow round trip hides a difference of up to its length.
+        let most = (info.now - before).abs().max((after - info.now).abs()).whole_milliseconds() + 1;
+        Finding::ok("clock", format!("this machine and the server differ by at most {most} ms"))
     };
     finding.number("difference_ms", ms)
 }
@@ -149,11 +151,16 @@ pub(super) fn notifications(usage: f64) -> Finding {
 }
 
 /// Returns one finding for each long-lived holder of the vacuum horizon.
-pub(super) fn horizon(holders: &[OldSnapshot], limit: Duration) -> Vec<Finding> {
+pub(super) fn horizon(holders: &[OldSnapshot], limit: Duration, sees_all: bool) -> Vec<Finding> {
     let old = holders.iter().filter(|holder| holder.has_lasted(limit));
     let findings: Vec<Finding> = old.map(old_snapshot).collect();
     if findings.is_empty() {
-        return vec![Finding::ok("vacuum horizon", "nothing has held it back for long")];
+        let found = if sees_all {
+            "nothing has held it back for long"
+        } else {
+            "nothing that this role can see has held it back for long; see the check `sight`"
+        };
+        return vec![Finding::ok("vacuum horizon", found)];
     }
     findings
 }
@@ -254,7 +261,8 @@ mod tests {
             held_ms: None,
             query_ms: None,
         };
-        let check = |holder: OldSnapshot| horizon(&[holder], Duration::from_secs(300)).remove(0);
+        let check =
+            |holder: OldSnapshot| horizon(&[holder], Duration::from_secs(300), true).remove(0);
         assert_eq!(check(holder("slot", "not in use", 99_999)).level, Level::Ok);
         let slot = check(holder("slot", "not in use", 100_000));
         assert_eq!(slot.level, Level::Warning);

@@ -58,7 +58,7 @@ pub(super) fn autovacuum(tables: &[Vacuumed], schema: &Schema) -> Vec<Finding> {
             table.dead,
             ago(table.vacuumed_ms)
         ),
-        None => "keeping up; there are no dead rows".to_owned(),
+        None => "keeping up; the statistics count no dead rows".to_owned(),
     };
 
     let finding = Finding::ok("autovacuum", found);
@@ -76,7 +76,11 @@ fn neglected(table: &Vacuumed, schema: &Schema) -> Option<Finding> {
     let finding = if !table.enabled {
         let found = format!("disabled for {name}: {dead} dead rows, last vacuum: {last}");
         let advice = format!("run: alter table {qualified} reset (autovacuum_enabled)");
-        Finding::problem("autovacuum", found, advice)
+        if table.is_always_busy {
+            Finding::problem("autovacuum", found, advice)
+        } else {
+            Finding::warning("autovacuum", found, advice)
+        }
     } else if dead > threshold.saturating_mul(INEFFECTIVE_FACTOR) {
         let found = format!("not keeping up with {name}: {dead} dead rows, last vacuum: {last}");
         let advice = "check what holds the vacuum horizon; if nothing does, raise \
@@ -105,20 +109,22 @@ fn ago(vacuumed_ms: Option<i64>) -> String {
 }
 
 pub(super) fn partitions(tables: &[PartitionInfo], schema: &Schema) -> Finding {
-    let Some(least) = tables.iter().min_by_key(|table| table.days_ahead) else {
+    let Some(least) = tables.iter().min_by_key(|table| table.days_covered) else {
         return Finding::problem("partitions", "there are none", migrate_advice(schema));
     };
 
-    let days = least.days_ahead;
+    let days = least.days_covered;
     let found = match days {
         i32::MIN..0 => format!("today's is missing for {}", least.table),
         days => format!("created {days} days ahead"),
     };
 
     let advice = "a running engine creates them: postrider serve";
+    // A gap before later partitions is no problem: an engine may be moving that day's rows.
+    let have_run_out = tables.iter().any(|table| table.days_ahead < 1);
     let finding = match days {
-        i32::MIN..1 => Finding::problem("partitions", found, advice),
-        1..3 => Finding::warning("partitions", found, advice),
+        _ if have_run_out => Finding::problem("partitions", found, advice),
+        i32::MIN..3 => Finding::warning("partitions", found, advice),
         _ => Finding::ok("partitions", found),
     };
 
@@ -153,7 +159,15 @@ mod tests {
         let enabled = true;
         let server_enabled = true;
         let threshold = 20_000;
-        Vacuumed { table: "job".into(), dead, vacuumed_ms, enabled, server_enabled, threshold }
+        Vacuumed {
+            table: "job".into(),
+            is_always_busy: true,
+            dead,
+            vacuumed_ms,
+            enabled,
+            server_enabled,
+            threshold,
+        }
     }
 
     #[test]
