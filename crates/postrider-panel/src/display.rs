@@ -45,15 +45,15 @@ pub(super) fn rate(value: f64) -> String {
     }
 }
 
-/// Formats a duration in a single unit.
+/// Formats a duration in a single unit. From minutes on, it is rounded to the nearest.
 pub(super) fn span(ms: i64) -> String {
     let seconds = ms / 1_000;
     let (value, unit) = match seconds {
         i64::MIN..1 => (ms.max(0), "ms"),
         1..120 => (seconds, "s"),
-        120..7_200 => (seconds / 60, "min"),
-        7_200..172_800 => (seconds / 3_600, "h"),
-        _ => (seconds / 86_400, "days"),
+        120..7_200 => ((seconds + 30) / 60, "min"),
+        7_200..172_800 => ((seconds + 1_800) / 3_600, "h"),
+        _ => ((seconds + 43_200) / 86_400, "days"),
     };
     // A non-breaking space keeps the number with its unit.
     format!("{value}\u{a0}{unit}")
@@ -189,5 +189,6 @@ mod tests {
         let now = OffsetDateTime::UNIX_EPOCH;
         let relative = |seconds| relative_time(now + time::Duration::seconds(seconds), now);
         assert_eq!([-300, 0, 90].map(relative), ["5\u{a0}min ago", "now", "in 90\u{a0}s"]);
+        assert_eq!(relative(3 * 86_400 - 1), "in 3\u{a0}days");
     }
 }

@@ -91,10 +91,10 @@ fn row(frame: &Frame, entry: &TimelineEntry) -> [Markup; 5] {
                 (owner)
             }
         },
-        state(&entry.state),
+        state(entry.shown_state()),
         html! { span {
-            @if let Some(detail) = &entry.detail {
-                @let detail = display::truncate(detail, 200);
+            @if let Some(detail) = entry.description() {
+                @let detail = display::truncate(&detail, 200);
                 @if let Some(id) = entry.group_id { a href=(format!("/groups/{id}")) { (detail) } }
                 @else { (detail) }
             }

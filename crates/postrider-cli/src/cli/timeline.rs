@@ -82,13 +82,13 @@ fn render(timeline: &Timeline, output: Output) -> String {
         let group =
             entry.group_id.and(entry.job_id).map(|id| format!("see: postrider jobs show {id}"));
         let details: Vec<String> =
-            [entry.detail.clone(), group, error].into_iter().flatten().collect();
+            [entry.description(), group, error].into_iter().flatten().collect();
         table.row([
             time(entry.at),
             entry.kind.to_string(),
             id(entry),
             short(&entry.name, 40),
-            entry.state.clone(),
+            entry.shown_state().to_owned(),
             entry.duration_ms.map(span).unwrap_or_default(),
             entry.tenant.clone(),
             details.join("; "),

@@ -213,14 +213,26 @@ impl Redact for EventTrail {
     }
 }
 
-/// Beside errors, a timeline has only names, ids, times and counts.
+/// A timeline has names, ids, times and counts, and three things that come from documents: errors,
+/// the winners of races, which are results of steps, and the changed columns of a payload.
 impl Redact for Timeline {
     async fn redact(timelines: &mut [Self], judge: &Judge<'_>) -> Result<(), Error> {
         for timeline in timelines {
-            let errors = Vec::from_iter(timeline.items.iter_mut().filter_map(|entry| {
-                Some((entry.job_id, foreign(&entry.name, entry.error.as_mut())?))
-            }));
-            judge.errors(errors).await?;
+            let mut texts = Vec::new();
+            for entry in &mut timeline.items {
+                if !entry.changed_columns.is_empty() {
+                    let payload = serde_json::json!({ "changed": entry.changed_columns });
+                    let payload = serde_json::value::to_raw_value(&payload);
+                    if payload.ok().is_none_or(|payload| judge.rules.hides(&payload)) {
+                        entry.changed_columns.clear();
+                    }
+                }
+
+                let job_id = entry.job_id;
+                let error = foreign(&entry.name, entry.error.as_mut());
+                texts.extend(error.into_iter().chain(&mut entry.winner).map(|text| (job_id, text)));
+            }
+            judge.errors(texts).await?;
         }
         Ok(())
     }

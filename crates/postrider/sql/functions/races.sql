@@ -83,6 +83,10 @@ begin
   perform {schema}.hold_job(job_id, token);
   perform {schema}.end_calls(job_id, losers);
   perform {schema}.store_step(job_id, token, name, output, duration, null);
+
+  -- The mark tells a race from a step whose own result has a `winner`.
+  update {schema}.job_step s set selection = jsonb_build_object('is_race', true)
+    where s.job_id = end_race.job_id and s.name = end_race.name;
 end
 $$;
 

@@ -78,6 +78,7 @@ impl Admin {
         let mut jobs = store.timeline_jobs(&ids).await?;
         // The job that creates an event's webhooks matters only until it has.
         jobs.retain(|job| job.entry.name != "webhook.fanout" || job.entry.state != "completed");
+        self.mark_suspended(&mut jobs).await?;
 
         let steps = self.steps_of(&jobs, &filter.subject, &mut notes).await?;
         let mut items = events.items;
@@ -112,6 +113,21 @@ impl Admin {
             notes.push(format!("only {most} deliveries of an event are shown; its trail has more"));
         }
         Ok(by_event.into_values().flat_map(|ids| ids.into_iter().take(most)).collect())
+    }
+
+    /// Marks the jobs that are suspended in a step, by the same rule as the lists of jobs.
+    async fn mark_suspended(&self, jobs: &mut [TimelineJob]) -> Result<(), Error> {
+        let scheduled = jobs.iter().filter(|job| job.has_steps && job.entry.state == "scheduled");
+        let ids = Vec::from_iter(scheduled.map(|job| job.id));
+        if ids.is_empty() {
+            return Ok(());
+        }
+
+        let waiting = self.store.waiting(&ids).await?;
+        for job in jobs {
+            job.entry.is_suspended = waiting.get(&job.id).is_some_and(|why| why.step.is_some());
+        }
+        Ok(())
     }
 
     /// Returns the entries for the latest steps of the newest jobs.

@@ -7,15 +7,16 @@ pub(crate) fn bounded(duration: Duration) -> Duration {
     duration.min(Duration::from_secs(100 * 365 * 24 * 60 * 60))
 }
 
-/// Formats a duration for display.
+/// Formats a duration for display. From minutes on it is rounded to the nearest unit, so that a
+/// sleep of three days does not have two left a moment after its start.
 pub(crate) fn duration(ms: i64) -> String {
     let seconds = ms / 1000;
     match seconds {
         i64::MIN..1 => format!("{ms} ms"),
         1..120 => format!("{seconds} s"),
-        120..7_200 => format!("{} min", seconds / 60),
-        7_200..172_800 => format!("{} h", seconds / 3_600),
-        _ => format!("{} days", seconds / 86_400),
+        120..7_200 => format!("{} min", (seconds + 30) / 60),
+        7_200..172_800 => format!("{} h", (seconds + 1_800) / 3_600),
+        _ => format!("{} days", (seconds + 43_200) / 86_400),
     }
 }
 

@@ -197,6 +197,9 @@ pub struct JobStep {
     /// Whether the job has a row for it. Otherwise only its failed attempts name it.
     #[serde(skip)]
     pub(crate) is_stored: bool,
+    /// The branch that has won, if it is a race.
+    #[serde(skip)]
+    pub(crate) winner: Option<String>,
 }
 
 impl JobStep {
@@ -225,6 +228,7 @@ impl JobStep {
             is_handled: false,
             children: None,
             is_stored: false,
+            winner: None,
         }
     }
 

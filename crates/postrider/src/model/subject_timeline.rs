@@ -9,6 +9,9 @@ use time::OffsetDateTime;
 use super::step::{JobStep, StepKind, StepState};
 use crate::Invalid;
 
+/// The most changed columns that a description names.
+const COLUMNS_NAMED: usize = 8;
+
 /// Selects a page of a subject's timeline.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -129,6 +132,12 @@ pub struct TimelineEntry {
     pub group_id: Option<i64>,
     /// A job's last error, unless it has gone on since.
     pub error: Option<String>,
+    /// Whether it is a job that is suspended in a sleep or wait. Its `state` is then `scheduled`.
+    pub is_suspended: bool,
+    /// The first 100 columns that an update has changed; empty if they are redacted.
+    pub changed_columns: Vec<String>,
+    /// The branch that has won, if the step is a race.
+    pub winner: Option<String>,
 }
 
 impl TimelineEntry {
@@ -146,7 +155,31 @@ impl TimelineEntry {
             endpoint_id: None,
             group_id: None,
             error: None,
+            is_suspended: false,
+            changed_columns: Vec::new(),
+            winner: None,
         }
+    }
+
+    /// Returns the state for display, which is `waiting` for a suspended job.
+    #[must_use]
+    pub fn shown_state(&self) -> &str {
+        if self.is_suspended { "waiting" } else { &self.state }
+    }
+
+    /// Returns the `detail` together with the changed columns or the winner.
+    #[must_use]
+    pub fn description(&self) -> Option<String> {
+        let mut parts = Vec::from_iter(self.detail.clone());
+        parts.extend(self.winner.as_ref().map(|winner| format!("race won by {winner}")));
+
+        let columns = &self.changed_columns;
+        let (named, others) = columns.split_at(columns.len().min(COLUMNS_NAMED));
+        if !named.is_empty() {
+            let more = if others.is_empty() { "" } else { " and more" };
+            parts.push(format!("{}{more}", named.join(", ")));
+        }
+        (!parts.is_empty()).then(|| parts.join(": "))
     }
 
     /// Returns the entry for a step of this entry's job.
@@ -166,6 +199,7 @@ impl TimelineEntry {
             detail: describe_step(step),
             duration_ms: step.duration_ms,
             job_id: self.job_id,
+            winner: step.winner.clone(),
             group_id: step.children.as_ref().map(|children| children.group_id),
             ..Self::new(at, kind, step.name.clone(), step.state.as_str())
         }

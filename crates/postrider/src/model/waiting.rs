@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::difference::Difference;
@@ -107,6 +107,30 @@ impl Waiting {
     }
 }
 
+/// The most steps that a sentence names beside its own. `job_waiting.sql` reads one more.
+const OTHER_STEPS_NAMED: usize = 2;
+
+/// A sleep or wait that is open beside the one that a job is suspended in, as in a race.
+#[derive(Debug, Deserialize)]
+pub(crate) struct OtherStep {
+    name: String,
+    kind: Option<String>,
+    awaited_type: Option<String>,
+}
+
+impl OtherStep {
+    fn describe(&self) -> String {
+        let name = &self.name;
+        let awaited = self.awaited_type.as_ref().map(|types| types.replace(", ", " or "));
+        match (self.kind.as_deref(), awaited) {
+            (Some("children"), _) => format!("step {name} waits for its children"),
+            (Some("condition"), _) => format!("step {name} waits for its condition"),
+            (_, Some(awaited)) => format!("step {name} waits for {awaited}"),
+            (_, None) => format!("step {name} sleeps"),
+        }
+    }
+}
+
 /// The state of a pending job, its subscription, its queue and its lane.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PendingJob<'a> {
@@ -147,6 +171,7 @@ pub(crate) struct PendingJob<'a> {
     pub(crate) step_kind: Option<&'a str>,
     pub(crate) awaited_type: Option<&'a str>,
     pub(crate) deadline: Option<OffsetDateTime>,
+    pub(crate) other_steps: &'a [OtherStep],
     /// What holds the job.
     pub(crate) difference: Option<&'a Difference>,
 }
@@ -156,9 +181,21 @@ impl PendingJob<'_> {
     pub(crate) fn waiting(&self) -> Waiting {
         let suspension = self.suspension().filter(|_| self.difference.is_none());
         let step = suspension.as_ref().and(self.step).map(str::to_owned);
+        let suspension = suspension.map(|waiting| self.with_other_steps(waiting));
 
         let found = self.hold().or(suspension).or_else(|| self.delay());
         Waiting { step, ..found.unwrap_or_else(|| self.when_due()) }
+    }
+
+    /// Adds the other steps that can end the suspension to its sentence.
+    fn with_other_steps(&self, mut waiting: Waiting) -> Waiting {
+        for step in self.other_steps.iter().take(OTHER_STEPS_NAMED) {
+            waiting.sentence.push_str(&format!("; {}", step.describe()));
+        }
+        if self.other_steps.len() > OTHER_STEPS_NAMED {
+            waiting.sentence.push_str("; other steps wait too");
+        }
+        waiting
     }
 
     fn is_webhook(&self) -> bool {

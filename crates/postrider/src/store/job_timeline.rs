@@ -205,6 +205,7 @@ fn step(row: &Row) -> Result<JobStep, Error> {
         failures: if kind == StepKind::Children { 0 } else { row.try_get("failures")? },
         is_handled: row.try_get("is_handled")?,
         is_stored: true,
+        winner: row.try_get("winner")?,
         ..JobStep::new(row.try_get("name")?, state, started_at)
     })
 }

@@ -3,12 +3,13 @@
 use std::collections::HashMap;
 
 use tokio_postgres::Row;
+use tokio_postgres::types::Json;
 
 use super::Store;
 use super::job_step_record::difference;
 use crate::Error;
 use crate::model::unwatched::UnwatchedCondition;
-use crate::model::waiting::{PendingJob, Waiting};
+use crate::model::waiting::{OtherStep, PendingJob, Waiting};
 use crate::sql;
 
 impl Store {
@@ -34,7 +35,10 @@ impl Store {
         let rows = self.query(sql::JobWaiting { ids: &jobs }).await?;
         let read = |row: &Row| {
             let difference = difference(row, "difference");
-            let job = PendingJob { difference: difference.as_ref(), ..pending(row)? };
+            let others: Option<Json<Vec<OtherStep>>> = row.try_get("other_steps")?;
+            let other_steps = &others.map(|Json(others)| others).unwrap_or_default();
+
+            let job = PendingJob { difference: difference.as_ref(), other_steps, ..pending(row)? };
             Ok((row.try_get("id")?, job.waiting()))
         };
         rows.iter().map(read).collect()
@@ -70,6 +74,7 @@ fn pending(row: &Row) -> Result<PendingJob<'_>, Error> {
         step_kind: row.try_get("step_kind")?,
         awaited_type: row.try_get("awaited_type")?,
         deadline: row.try_get("deadline")?,
+        other_steps: &[],
         difference: None,
     })
 }

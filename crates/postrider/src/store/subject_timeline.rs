@@ -153,6 +153,7 @@ fn event(row: &Row) -> Result<Option<TimelineEntry>, Error> {
     Ok(Some(TimelineEntry {
         tenant: row.try_get("tenant")?,
         detail,
+        changed_columns: row.try_get("changed_columns")?,
         event_seq: Some(seq),
         ..TimelineEntry::new(at, kind, row.try_get("type")?, row.try_get("state")?)
     }))

@@ -43,6 +43,19 @@ select w.id, {now} as now, j.due_at,
   nullif(h.held_until, 'infinity') as held_until,
   nullif(h.held_job_id, w.id) as held_by, l.token_at, x.name as step, x.type as awaited_type,
   x.due_at as deadline, x.kind as step_kind,
+  case when x.name is not null then (
+    select jsonb_agg(o order by o.name)
+    from (
+      select o.name, o.kind, o.type as awaited_type
+      from {schema}.job_step o
+      where o.job_id = j.id
+        and o.name not in ('', x.name)
+        and o.finished_at is null
+        and o.kind is distinct from 'failure'
+        -- A wait that its handler has given up hears no events.
+        and (o.type is null or o.subject_hash is not null or o.kind = 'children')
+      order by o.type is null, o.name limit 3) o)
+  end as other_steps,
   (select k.hold from {schema}.job_step k where k.job_id = j.id and k.name = '') as difference,
   j.behind_job_id as predecessor, j.due_at = {unjudged_due_at} as is_unjudged,
   coalesce(j.lane_id = {schema}.shared_lane(j.subscription_id), false) as is_in_shared_lane,

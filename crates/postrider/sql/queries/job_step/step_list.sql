@@ -24,6 +24,7 @@ select s.name, s.started_at, s.finished_at, s.bytes, s.is_omitted, s.kind,
   s.selection -> 'without_tenant' is not distinct from 'true' as without_tenant,
   coalesce(s.output, 'null') <> 'null' as has_output,
   case when s.kind = 'failure' then s.output ->> 'error' end as error,
+  case when s.selection ? 'is_race' then s.output ->> 'winner' end as winner,
   case when not s.is_omitted then s.output end as output,
   not exists (select from {schema}.job j where j.id = :job_id) as has_job_ended
 from (

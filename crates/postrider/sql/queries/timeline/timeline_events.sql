@@ -47,6 +47,15 @@ select s.is_indexed, s.down_to, s.looked_back_to, e.seq, e.occurred_at, e.tenant
    from {schema}.watch w, unnest('{created,updated,deleted,snapshot}'::text[]) o(op)
    where w.type = e.type and o.op = e.data ->> 'op'
    limit 1) as operation,
+  -- Anybody may record a watch's type, so this leaves out what is too long for a column's name.
+  array(
+    select c.name
+    from jsonb_array_elements_text(case
+      when jsonb_typeof(e.data -> 'changed') = 'array' then e.data -> 'changed'
+    end) c(name)
+    where exists (select from {schema}.watch w where w.type = e.type)
+      and octet_length(c.name) <= 63
+    limit 100) as changed_columns,
   coalesce(
     (select case when f.skipped then 'skipped' else 'fanned_out' end
      from {schema}.fanout f

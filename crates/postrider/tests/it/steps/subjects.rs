@@ -88,6 +88,34 @@ async fn a_waiting_job_is_found_by_the_subject_and_named_in_the_trail_of_its_eve
 }
 
 #[tokio::test]
+async fn a_racing_job_names_all_that_it_waits_for_and_its_timeline_then_has_the_winner() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        steps.run("draw", async { Ok(json!({ "winner": "ada" })) }).await?;
+        let paid = async { steps.wait("payment", Wait::new("b", "x", 100 * HOUR)).await.map(drop) };
+        let late = steps.sleep("grace", 72 * HOUR);
+        steps.race("outcome").branch("paid", paid).branch("late", late).await?;
+        Ok(json!(null))
+    }
+
+    let fixture = declared().await;
+    let admin = fixture.admin().await;
+    fixture.after("select enqueue('k', key => 'x')", handler).await;
+    let sentence = "step grace sleeps, and ends in 3 days; step payment waits for b";
+    assert_eq!(admin.waiting(&[1]).await.unwrap()[&1].sentence, sentence);
+
+    let timeline = admin.timeline(&TimelineFilter::new("x")).await.unwrap();
+    let job = &timeline.items[0];
+    assert_eq!((job.shown_state(), job.state.as_str()), ("waiting", "scheduled"));
+
+    fixture.after("select record('b', 'x')", handler).await;
+    let timeline = admin.timeline(&TimelineFilter::new("x")).await.unwrap();
+    let races = timeline.items.iter().filter(|entry| entry.winner.is_some());
+    let races = Vec::from_iter(races.map(|race| (race.name.as_str(), race.description())));
+    assert_eq!(races, [("outcome", Some("race won by paid".to_owned()))]);
+}
+
+#[tokio::test]
 async fn a_scan_says_how_far_it_went_and_its_pages_have_what_the_index_finds_at_once() {
     let mut fixture = declared().await;
     let admin = fixture.admin().await;
