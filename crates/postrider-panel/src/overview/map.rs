@@ -49,10 +49,25 @@ impl Node {
 
     fn render(&self, beside: &Markup, below: &Markup) -> Markup {
         html! { li class=(self.tone.class()) { a href=(self.path) {
-            b { (display::truncate(&self.name, NAME_MAX)) } " " (beside) " "
-            @if !self.note.is_empty() { small { (self.note) } } " " (below)
+            b { (breakable(&display::truncate(&self.name, NAME_MAX))) } " " (beside) " "
+            @if !self.note.is_empty() { small { (breakable(&self.note)) } } " " (below)
         } } }
     }
+}
+
+/// Renders a name so that a line may end between its words. Browsers take `order.placed`,
+/// `order_placed` and `OrderPlaced` for one word, and break that anywhere.
+fn breakable(name: &str) -> Markup {
+    let begins_word = |previous: char, next: char| {
+        next.is_alphanumeric() && matches!(previous, '.' | '_' | ':' | '/')
+            || previous.is_lowercase() && next.is_uppercase()
+    };
+
+    let previous = std::iter::once(' ').chain(name.chars());
+    html! { @for (previous, next) in previous.zip(name.chars()) {
+        @if begins_word(previous, next) { wbr; }
+        (next)
+    } }
 }
 
 /// A flow with the boxes on either side of it.
@@ -245,7 +260,7 @@ impl Row<'_> {
         Node { tone: *tone, ..Node::new(name, &note, &subscriptions::path(name)) }.render(
             &html! { @if *completed_per_s > 0.0 {
             span .rate { (display::rate(*completed_per_s)) "/s" } } },
-            &html! { small .way { (from) " → " (self.to.name) } },
+            &html! { small .way { (breakable(&from)) " → " (self.to.name) } },
         )
     }
 }
@@ -284,6 +299,12 @@ fn line(left: usize, right: usize, tone: Tone, is_moving: bool) -> Markup {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_name_may_break_between_its_words_and_stays_escaped() {
+        let html = breakable("shop.OrderPlaced_v2.** <b>").into_string();
+        assert_eq!(html, "shop.<wbr>Order<wbr>Placed_<wbr>v2.** &lt;b&gt;");
+    }
 
     #[test]
     fn many_types_share_a_few_boxes_and_none_is_left_out() {

@@ -49,7 +49,7 @@ async fn everything_is_arriving_only_while_nothing_is_paused_or_failing() {
     let says = async |answer: &str, detail: &str| {
         let page = served.get("/", "").await.text().await.unwrap();
         assert!(page.contains(&format!("<h2>{answer}</h2>")), "{answer}: {page}");
-        assert!(page.contains(detail), "{detail}: {page}");
+        assert!(page.replace("<wbr>", "").contains(detail), "{detail}: {page}");
     };
     let program = &served.program;
     let client = &served.program.client;
