@@ -256,6 +256,9 @@ test("an outage ends only ordered attempts whose lease expires", async (t) => {
   await start();
   await ends(id, "completed");
   await ends((await recorder.enqueue(db, "outage")).id, "completed");
+
+  const failedPulls = logged.split("\n").filter((line) => line.startsWith("cannot pull outage"));
+  assert.deepEqual(failedPulls, [...new Set(failedPulls)]);
 });
 
 test("one session gets internal types and stores outputs", async () => {

@@ -217,6 +217,9 @@ async def test_an_outage_ends_only_ordered_attempts_whose_lease_expires(
         for each in [job, recorder.enqueue(server.db, "outage").id]:
             assert await server.ended(each) == ("completed", 1, None)
 
+    failed_pulls = [line for line in caplog.messages if line.startswith("cannot pull outage")]
+    assert len(failed_pulls) == len(set(failed_pulls))
+
 
 async def test_one_session_gets_internal_types_and_stores_outputs(server: Server) -> None:
     postrider("types declare fraud.flagged")

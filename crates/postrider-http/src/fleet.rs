@@ -111,7 +111,10 @@ impl Databases {
         match tokio::time::timeout(CONNECT_MAX, connect).await {
             Ok(Ok(admin)) => Ok((admin.clone(), turn)),
             Ok(Err(error)) => {
-                tracing::warn!(database = name, %error, "a database of the fleet is unavailable");
+                postrider::log_rarely!(
+                    warn, cause = format!("{name} {error}"),
+                    database = name, %error, "a database of the fleet is unavailable"
+                );
                 let is_outdated = error.kind() == postrider::ErrorKind::Schema;
                 let why = if is_outdated { "has no current schema" } else { "cannot be reached" };
                 Err(unavailable(name, why).hint("the fleet's overview has the cause"))

@@ -288,7 +288,10 @@ async fn accept(
         let (stream, peer) = match accepted {
             Ok(accepted) => accepted,
             Err(error) => {
-                tracing::warn!(target: LOG, %error, "failed to accept a connection");
+                postrider::log_rarely!(
+                    warn, cause = error,
+                    target: LOG, %error, "failed to accept a connection"
+                );
                 tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 continue;
             }

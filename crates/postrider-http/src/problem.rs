@@ -221,7 +221,10 @@ impl From<Error> for Problem {
         if !is_public {
             let kind = error.kind();
             let sqlstate = error.sqlstate();
-            tracing::error!(target: LOG, %error, ?kind, sqlstate, "a request failed");
+            postrider::log_rarely!(
+                error, cause = error,
+                target: LOG, %error, ?kind, sqlstate, "a request failed"
+            );
             let problem = Self::new(status, code, "the request failed; see the server log");
             return if error.is_transient() { problem.retry_after(1) } else { problem };
         }

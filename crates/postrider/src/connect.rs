@@ -315,7 +315,7 @@ impl Database {
                 return Err(error);
             }
 
-            tracing::warn!(%error, "waiting for a connection");
+            crate::log_rarely!(warn, cause = error, %error, "waiting for a connection");
             tokio::time::sleep(pauses.next()).await;
         }
     }

@@ -65,6 +65,8 @@ mod model;
 #[cfg(feature = "engine")]
 mod periodic;
 #[cfg(feature = "engine")]
+mod repeats;
+#[cfg(feature = "engine")]
 mod store;
 #[cfg(feature = "engine")]
 pub mod testing;
@@ -116,3 +118,6 @@ pub use model::step_failure::{StepFailed, StepOptions};
 pub use model::wait::Wait;
 #[cfg(feature = "engine")]
 pub use periodic::Periodic;
+#[cfg(feature = "engine")]
+#[doc(hidden)]
+pub use repeats::Repeats;

@@ -11,7 +11,7 @@ const ROOT: &str = "crates/postrider/src/";
 
 /// The modules of each layer, lowest first.
 const LAYERS: &[&[&str]] = &[
-    &["error", "jitter", "catch_up"],
+    &["error", "jitter", "catch_up", "repeats"],
     &["schema", "master_keys", "periodic", "strict"],
     &["fields", "sql"],
     &["record", "model"],

@@ -118,7 +118,9 @@ export class Answers {
         break;
       } catch (error) {
         const more = answers.length > 1 ? ` and ${answers.length - 1} more` : "";
-        this.#logger.warn(`cannot ${action} ${answers[0]?.attempt.leased.name}${more}: ${error}`);
+        if (error instanceof RejectedError || this.#api.isNews(action, error)) {
+          this.#logger.warn(`cannot ${action} ${answers[0]?.attempt.leased.name}${more}: ${error}`);
+        }
         if (error instanceof RejectedError) break;
       }
     } while (await pause(backoff(failures++), this.#abandoned.signal));

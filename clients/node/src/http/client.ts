@@ -5,6 +5,8 @@ import { parse, stringifyStrictly } from "../values/json.js";
 
 const TIMEOUT_MS = 10_000;
 const LATE_MS = 1_000;
+/** The time between two warnings about the same failure. */
+const QUIET_MS = 60_000;
 
 interface Problem {
   detail: string;
@@ -15,6 +17,7 @@ interface Problem {
 export class Api {
   readonly #url: URL;
   readonly #headers = new Headers({ "Content-Type": "application/json" });
+  readonly #warnedAt = new Map<string, number>();
 
   constructor(url: string, token: string) {
     if (!URL.canParse(url) || !/^https?:\/\/[^/@]+(\/|$)/i.test(url)) {
@@ -25,6 +28,19 @@ export class Api {
     }
     this.#url = new URL(url.replace(/\/*$/, "/v1/"));
     if (token) this.#headers.set("Authorization", `Bearer ${token}`);
+  }
+
+  /** Returns whether to warn of a failure. An outage would repeat it for each try and job. */
+  isNews(request: string, error: unknown): boolean {
+    const now = performance.now();
+    for (const [failure, at] of this.#warnedAt) {
+      if (now - at >= QUIET_MS) this.#warnedAt.delete(failure);
+    }
+
+    const failure = `${request}: ${error}`;
+    if (this.#warnedAt.has(failure)) return false;
+    this.#warnedAt.set(failure, now);
+    return true;
   }
 
   /** Describes a request for another thread. */

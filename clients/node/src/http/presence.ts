@@ -177,7 +177,9 @@ export class Presence {
         }
       } catch (error) {
         if (this.#closed.signal.aborted) return;
-        this.#terms.logger.warn(`cannot extend the lease: ${error}`);
+        if (this.#api.isNews("renew", error)) {
+          this.#terms.logger.warn(`cannot extend the lease: ${error}`);
+        }
         this.hasEnded(session, error);
       }
     }

@@ -495,7 +495,9 @@ export class Worker {
         this.#take(source, worker, pulled);
       } catch (error) {
         if (error instanceof RejectedError && !this.#presence.hasEnded(worker, error)) throw error;
-        this.#context.logger.warn(`cannot pull ${source.name}: ${error}`);
+        if (this.#api.isNews(path, error)) {
+          this.#context.logger.warn(`cannot pull ${source.name}: ${error}`);
+        }
         await pause(backoff(failures++), this.#stopped.signal);
       } finally {
         this.#presence.pulls.delete(path);

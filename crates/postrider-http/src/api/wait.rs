@@ -24,7 +24,10 @@ pub(super) fn timeout(seconds: Option<u64>) -> Result<Duration, Problem> {
 /// failing the request would make a retrying client create a duplicate.
 pub(super) fn result<T>(ended: Result<Awaited<T>, Error>) -> Option<Awaited<T>> {
     let log = |error: &Error| {
-        tracing::warn!(target: LOG, %error, "waiting failed; responding without the result");
+        postrider::log_rarely!(
+            warn, cause = error,
+            target: LOG, %error, "waiting failed; responding without the result"
+        );
     };
     ended.inspect_err(log).ok()
 }

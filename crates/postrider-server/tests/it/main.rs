@@ -49,6 +49,7 @@ mod master_keys;
 mod mcp;
 mod migrate;
 mod oidc;
+mod outage_log;
 mod pagination;
 mod panel;
 mod panel_charts;

@@ -180,7 +180,10 @@ fn refusal(source: &str, error: &Error) -> Reply {
         ErrorKind::Backpressure => RequestOutcome::Backpressure.with("a backlog is at its limit"),
         _ if error.sqlstate() == Some("PR002") => RequestOutcome::Invalid.with(error.to_string()),
         _ => {
-            tracing::error!(source, %error, "an incoming webhook could not be recorded");
+            crate::log_rarely!(
+                error, cause = format!("{source} {error}"),
+                source, %error, "an incoming webhook could not be recorded"
+            );
             unavailable()
         }
     }

@@ -193,7 +193,9 @@ impl Relay {
     /// Reports a failed pass, releases the wake lock, and forgets what the failure may have made
     /// untrue. `wait` is the time until the next try.
     async fn reset_after(&mut self, error: &Error, wait: Duration) {
-        tracing::warn!(
+        crate::log_rarely!(
+            warn,
+            cause = error,
             error = error as &dyn std::error::Error,
             wait_ms = wait.as_millis(),
             "a relay pass failed"
@@ -377,7 +379,9 @@ impl Relay {
         }
 
         if fanned.filter_failed {
-            tracing::warn!(
+            crate::log_rarely!(
+                warn,
+                cause = "filter",
                 "the filter of a subscription failed; see `postrider subscriptions list`"
             );
         }

@@ -212,7 +212,12 @@ impl Sessions {
             self.signals.health.note(Part::Lease, &opened);
             match opened {
                 Ok(session) => return Some(session),
-                Err(error) => tracing::warn!(%error, "no new session could be opened yet"),
+                Err(error) => {
+                    crate::log_rarely!(
+                        warn, cause = error,
+                        %error, "no new session could be opened yet"
+                    );
+                }
             }
 
             tokio::select! {

@@ -109,7 +109,12 @@ impl Worker {
                 again_in.min(upkeep_in.max(poll))
             }
             Err(error) => {
-                tracing::warn!(error = &error as &dyn std::error::Error, "a claim failed");
+                crate::log_rarely!(
+                    warn,
+                    cause = error,
+                    error = &error as &dyn std::error::Error,
+                    "a claim failed"
+                );
                 CLAIM_AGAIN
             }
         }

@@ -296,7 +296,10 @@ impl Store {
 pub(super) fn policy(row: &Row) -> Result<ClaimPolicy, Error> {
     let timeout_ms: i64 = row.try_get("timeout_ms")?;
     let backoff: Json<Backoff> = row.try_get("backoff").unwrap_or_else(|error| {
-        tracing::warn!(%error, "a subscription's backoff cannot be read; using the default");
+        crate::log_rarely!(
+            warn, cause = error,
+            %error, "a subscription's backoff cannot be read; using the default"
+        );
         Json(Backoff::default())
     });
 

@@ -202,7 +202,10 @@ impl Store {
             .await?;
         }
         if has_expired && let Err(error) = self.expire_jobs().await {
-            tracing::warn!(%error, "cannot discard expired jobs; will retry");
+            crate::log_rarely!(
+                warn, cause = error,
+                %error, "cannot discard expired jobs; will retry"
+            );
         }
         Ok(jobs)
     }

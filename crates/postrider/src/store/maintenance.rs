@@ -77,7 +77,9 @@ impl Store {
         let mut first = Ok(());
         for (step, outcome) in steps {
             if let Err(error) = outcome {
-                tracing::warn!(
+                crate::log_rarely!(
+                    warn,
+                    cause = error,
                     error = &error as &dyn std::error::Error,
                     step,
                     "a housekeeping task failed"
@@ -127,8 +129,11 @@ impl Store {
                 _ => self.drop_history_day(&parent, day).await,
             };
             if let Err(error) = dropped {
-                tracing::warn!(error = &error as &dyn std::error::Error, parent, %day,
-                    "cannot drop an expired partition");
+                crate::log_rarely!(
+                    warn, cause = error,
+                    error = &error as &dyn std::error::Error, parent, %day,
+                    "cannot drop an expired partition"
+                );
                 first = first.and(Err(error));
             }
         }

@@ -76,7 +76,9 @@ class Answers:
                 break
             except (UnavailableError, RejectedError) as error:
                 more = f" and {len(answers) - 1} more" if answers[1:] else ""
-                log.warning("cannot %s %s%s: %s", outcome.action, answers[0][0].call, more, error)
+                call = answers[0][0].call
+                if isinstance(error, RejectedError) or self._api.is_news(outcome.action, error):
+                    log.warning("cannot %s %s%s: %s", outcome.action, call, more, error)
                 if isinstance(error, RejectedError):
                     break
             await asyncio.sleep(backoff(failures))

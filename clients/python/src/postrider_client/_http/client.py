@@ -21,6 +21,8 @@ TIMEOUT = 10
 IDLE_MAX = 4
 # The server's limit on connections. Threads start only when needed.
 THREADS_MAX = 512
+# The seconds between two warnings about the same failure.
+QUIET_FOR = 60
 
 
 class UnavailableError(Exception):
@@ -53,6 +55,17 @@ class Api:
         self._threads = LastingExecutor(THREADS_MAX, "postrider-http")
         self._local = threading.local()
         self._connections: list[HTTPConnection] = []
+        self._warned_at: dict[tuple[str, str], float] = {}
+
+    def is_news(self, request: str, error: Exception) -> bool:
+        """Returns whether to warn of a failure. An outage would repeat it for each try and job."""
+        now = time.monotonic()
+        self._warned_at = {key: at for key, at in self._warned_at.items() if now - at < QUIET_FOR}
+
+        failure = (request, str(error))
+        is_new = failure not in self._warned_at
+        self._warned_at.setdefault(failure, now)
+        return is_new
 
     async def post(self, path: str, body: Mapping[str, object]) -> Any:
         return await self.in_thread(partial(self.send, "POST", path, body))

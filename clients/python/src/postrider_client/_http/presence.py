@@ -108,7 +108,8 @@ class Presence:
             try:
                 results = await self._api.post(f"workers/{session}/renew", body)
             except (UnavailableError, RejectedError) as error:
-                log.warning("cannot extend the lease: %s", error)
+                if self._api.is_news("renew", error):
+                    log.warning("cannot extend the lease: %s", error)
                 self.has_ended(session, error)
                 continue
             self._renewed_at = max(self._renewed_at, sent_at)

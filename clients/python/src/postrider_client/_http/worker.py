@@ -362,7 +362,8 @@ class Worker:
                     session, error
                 ):
                     raise
-                log.warning("cannot pull %s: %s", source.name, error)
+                if self._api.is_news(path, error):
+                    log.warning("cannot pull %s: %s", source.name, error)
                 await wait(self._stopped, backoff(failures))
                 failures += 1
                 continue

@@ -165,7 +165,10 @@ impl SourceCache {
         while let Some(waiting) = awaited() {
             let read = self.store.stored_sources(None).await.map(|all| self.replace(all));
             if let Err(error) = &read {
-                tracing::warn!(%error, "could not read the sources of incoming webhooks");
+                crate::log_rarely!(
+                    warn, cause = error,
+                    %error, "could not read the sources of incoming webhooks"
+                );
             }
             waiting.send_replace(read.is_ok());
             tokio::time::sleep(PAUSE).await;

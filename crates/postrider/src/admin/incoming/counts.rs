@@ -50,7 +50,10 @@ impl RequestCounts {
     async fn write(self: Arc<Self>) {
         while let Some(counts) = self.take() {
             if let Err(error) = self.store.count_requests(&counts).await {
-                tracing::warn!(%error, "could not count the requests to sources");
+                crate::log_rarely!(
+                    warn, cause = error,
+                    %error, "could not count the requests to sources"
+                );
             }
             tokio::time::sleep(PAUSE).await;
         }

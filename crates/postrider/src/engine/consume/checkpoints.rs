@@ -181,7 +181,10 @@ impl Checkpoints {
         // Without an answer, the predecessor may be running.
         let delay = Box::pin(self.store.await_predecessors(lease)).await;
         let delay = delay.unwrap_or_else(|error| {
-            tracing::warn!(%error, job = lease.job_id, "a debounced job is put off unchecked");
+            crate::log_rarely!(
+                warn, cause = error,
+                %error, job = lease.job_id, "a debounced job is put off unchecked"
+            );
             Some(UNSTORED_HOLD)
         });
         Some(AttemptEnd::Outcome(Outcome::Snooze(delay?)))

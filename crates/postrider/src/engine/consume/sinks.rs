@@ -151,7 +151,10 @@ impl Sinks {
                 Ok(sink) => sink,
                 Err(error) => {
                     let subscription = declared.name;
-                    tracing::warn!(subscription, %error, "cannot open the sink; jobs wait");
+                    crate::log_rarely!(
+                        warn, cause = format!("{subscription} {error}"),
+                        subscription, %error, "cannot open the sink; jobs wait"
+                    );
                     is_all_open = false;
                     continue;
                 }

@@ -89,7 +89,10 @@ impl WebhookConsumer {
                 return Err(AttemptEnd::Unwanted { error, reason: crate::EndReason::Deleted });
             }
             Err(error) => {
-                tracing::warn!(endpoint = id, %error, "could not load an endpoint");
+                crate::log_rarely!(
+                    warn, cause = error,
+                    endpoint = id, %error, "could not load an endpoint"
+                );
                 return Err(AttemptEnd::Outcome(Outcome::Snooze(AGAIN)));
             }
         };
@@ -105,7 +108,10 @@ impl WebhookConsumer {
     /// Postpones a delivery whose endpoint's secret cannot be decrypted. This counts as an endpoint
     /// failure, to make it visible, but not as an attempt, because nothing was sent.
     async fn put_off(&self, delivery: &JobInput, id: i64, error: &Error) -> Outcome {
-        tracing::warn!(endpoint = id, %error, "an endpoint cannot be called");
+        crate::log_rarely!(
+            warn, cause = format!("{id} {error}"),
+            endpoint = id, %error, "an endpoint cannot be called"
+        );
         let kind = delivery.subscription_id;
         let error = format!("not sent: {error}");
 
@@ -113,7 +119,10 @@ impl WebhookConsumer {
             Ok(true) => Outcome::Discard(error),
             Ok(false) => Outcome::Snooze(AGAIN),
             Err(error) => {
-                tracing::warn!(endpoint = id, %error, "could not update an endpoint's health");
+                crate::log_rarely!(
+                    warn, cause = error,
+                    endpoint = id, %error, "could not update an endpoint's health"
+                );
                 Outcome::Snooze(AGAIN)
             }
         }
@@ -153,7 +162,10 @@ impl WebhookConsumer {
         let noted = self.note(delivery, endpoint, &verdict, is_requested).await;
         let is_endpoint_gone = noted.unwrap_or_else(|error| {
             let endpoint = endpoint.id;
-            tracing::warn!(endpoint, %error, "could not update an endpoint's health");
+            crate::log_rarely!(
+                warn, cause = error,
+                endpoint, %error, "could not update an endpoint's health"
+            );
             false
         });
 
@@ -185,7 +197,10 @@ impl WebhookConsumer {
     async fn later(&self, delivery: &JobInput, wait: Duration, error: String) -> Outcome {
         let found = self.store.delivery_put_off(delivery.lease.job_id).await;
         let (age, times) = found.unwrap_or_else(|error| {
-            tracing::warn!(%error, "could not read how often a delivery was postponed");
+            crate::log_rarely!(
+                warn, cause = error,
+                %error, "could not read how often a delivery was postponed"
+            );
             (Duration::ZERO, 0)
         });
         if age >= PUT_OFF_MAX {

@@ -81,7 +81,9 @@ impl DatabaseUpkeep {
                         rounds_since_housekeeping = 0;
                     }
                 }
-                Err(error) => tracing::warn!(%error, "upkeep failed; will retry"),
+                Err(error) => {
+                    crate::log_rarely!(warn, cause = error, %error, "upkeep failed; will retry");
+                }
             }
         }
     }

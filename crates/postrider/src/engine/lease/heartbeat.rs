@@ -82,7 +82,7 @@ impl Heartbeat {
                 () = tokio::time::sleep_until(next) => {
                     next = Instant::now() + every;
                     if !in_flight.is_empty() {
-                        tracing::warn!("renewing the session is slow");
+                        crate::log_rarely!(warn, cause = "slow", "renewing the session is slow");
                         let error = "the database is not responding".to_owned();
                         self.signals.health.set_failing(Part::Lease, error);
                     }
@@ -116,7 +116,10 @@ impl Heartbeat {
                 // A later renewal has already succeeded.
                 Err(_) if sent_at < renewed_at => {}
                 Err(error) => {
-                    tracing::warn!(%error, "the session could not be renewed");
+                    crate::log_rarely!(
+                        warn, cause = error,
+                        %error, "the session could not be renewed"
+                    );
                     self.signals.health.failed(Part::Lease, &error);
                     self.connectivity.broke();
                     next = next.min(Instant::now() + AGAIN.min(every));

@@ -68,7 +68,10 @@ pub(crate) async fn run(
         signals.health.note(Part::Rescue, &rescued);
         has_failed = rescued.is_err();
         if let Err(error) = rescued {
-            tracing::warn!(%error, "could not rescue the jobs of dead processes");
+            crate::log_rarely!(
+                warn, cause = error,
+                %error, "could not rescue the jobs of dead processes"
+            );
         }
     }
 }
@@ -115,7 +118,12 @@ async fn expire_dead_sessions(store: &Store, connectivity: &Connectivity) -> Res
     match store.end_silent(&sessions).await {
         Ok(0) => {}
         Ok(connections) => tracing::warn!(connections, "terminated unresponsive connections"),
-        Err(error) => tracing::warn!(%error, "could not terminate unresponsive connections"),
+        Err(error) => {
+            crate::log_rarely!(
+                warn, cause = error,
+                %error, "could not terminate unresponsive connections"
+            );
+        }
     }
     Ok(!expired.is_empty())
 }

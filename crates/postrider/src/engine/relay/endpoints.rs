@@ -103,7 +103,9 @@ impl Expander {
                     // The pass may have committed, with jobs that the worker must return.
                     self.signals.wakes.work.notify_one();
 
-                    tracing::warn!(
+                    crate::log_rarely!(
+                        warn,
+                        cause = error,
                         error = &error as &dyn std::error::Error,
                         "an endpoint fan-out failed"
                     );

@@ -194,7 +194,9 @@ impl Relay {
         }
 
         if let Some(outage) = outage {
-            tracing::warn!(
+            crate::log_rarely!(
+                warn,
+                cause = outage,
                 error = &outage as &dyn std::error::Error,
                 "all retried events failed with the same error; assuming an outage"
             );
@@ -218,7 +220,10 @@ impl Relay {
                 }
                 Err(error) if is_database_fault(&error) => return Err(error),
                 Err(error) => {
-                    tracing::warn!(%error, "fanning out waiting events failed; retrying singly");
+                    crate::log_rarely!(
+                        warn, cause = error,
+                        %error, "fanning out waiting events failed; retrying singly"
+                    );
                     return self.store.part_behind().await;
                 }
             }

@@ -50,7 +50,13 @@ impl AttemptEnd {
             | Self::Failed { error, .. }
                 if jobs > 1 =>
             {
-                tracing::warn!(jobs, error, "a batch handler failed; its events run again");
+                crate::log_rarely!(
+                    warn,
+                    cause = error,
+                    jobs,
+                    error,
+                    "a batch handler failed; its events run again"
+                );
                 // The error may quote any event's payload, which must not stay with the others.
                 Self::Stopped(Some(format!("its batch of {jobs} failed as a whole")))
             }

@@ -108,9 +108,9 @@ impl Settler {
             let attempts = std::mem::take(&mut self.deferred);
             self.settle(attempts).await;
         }
-        for attempt in &self.deferred {
-            let job = attempt.lease.job_id;
-            tracing::error!(job, "could not write the outcome; the job will run again");
+        if !self.deferred.is_empty() {
+            let jobs = Vec::from_iter(self.deferred.iter().map(|attempt| attempt.lease.job_id));
+            tracing::error!(?jobs, "could not write the outcomes; the jobs will run again");
         }
     }
 
@@ -125,7 +125,12 @@ impl Settler {
             self.release_leases(decisions, &attempts).await
         } else {
             let jobs = attempts.len();
-            tracing::warn!(jobs, "the lease was lost before the outcomes were written");
+            crate::log_rarely!(
+                warn,
+                cause = "lost",
+                jobs,
+                "the lease was lost before the outcomes were written"
+            );
             let stale = attempts.iter().map(|attempt| attempt.lease.job_id).collect();
             UnsettledJobs { stale, refused: Vec::new() }
         };
@@ -176,7 +181,9 @@ impl Settler {
             if matches!(self.store.session_is_live(self.session).await, Ok(false)) {
                 return false;
             }
-            tracing::warn!(
+            crate::log_rarely!(
+                warn,
+                cause = error,
                 error = &error as &dyn std::error::Error,
                 "outcomes could not be written yet"
             );

@@ -150,7 +150,13 @@ fn note_if_missing(
     if may_be_settled {
         decisions.committed.push(job_id);
     } else {
-        tracing::warn!(job = job_id, token, "ignored an outcome whose lease was lost");
+        crate::log_rarely!(
+            warn,
+            cause = "lost",
+            job = job_id,
+            token,
+            "ignored an outcome whose lease was lost"
+        );
         decisions.stale.push(job_id);
     }
 }
@@ -171,7 +177,10 @@ async fn write_singly(
         match written {
             Ok(()) => decisions.stale.append(&mut single.stale),
             Err(error) if is_refusal(&error) => {
-                tracing::warn!(job, %error, "the database rejected an outcome");
+                crate::log_rarely!(
+                    warn, cause = error,
+                    job, %error, "the database rejected an outcome"
+                );
                 decisions.refused.extend(job.map(|job| (job, error)));
             }
             Err(error) => {

@@ -54,7 +54,10 @@ pub(crate) async fn run(
 
         wakes.set_listening(false);
         if let Err(error) = ended {
-            tracing::warn!(%error, "the listening connection is down; polling until it is back");
+            crate::log_rarely!(
+                warn, cause = error,
+                %error, "the listening connection is down; polling until it is back"
+            );
             signals.health.failed(Part::Listener, &error);
             if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) {
                 wait = RECONNECT_MIN;
@@ -125,7 +128,7 @@ async fn listen(
 
         answered(&driver, takes_writes(&connection.client)).await?;
         if !wakes.is_listening() {
-            tracing::warn!("{NO_NOTIFICATIONS}");
+            crate::log_rarely!(warn, cause = "silent", "{NO_NOTIFICATIONS}");
             signals.health.set_failing(Part::Listener, NO_NOTIFICATIONS.to_owned());
         }
     }

@@ -38,7 +38,12 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
         }
 
         if let Err(error) = check_at_pace(&store, &signals, &mut full_scans).await {
-            tracing::warn!(error = &error as &dyn std::error::Error, "checking schedules failed");
+            crate::log_rarely!(
+                warn,
+                cause = error,
+                error = &error as &dyn std::error::Error,
+                "checking schedules failed"
+            );
         }
 
         // One round at a time, so that a burst of schedules delays no periodic job.
@@ -46,7 +51,10 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
             Ok(true) => signals.wakes.periodic.notify_one(),
             Ok(false) => {}
             Err(error) => {
-                tracing::warn!(%error, "cannot fire schedules or expire jobs; will retry");
+                crate::log_rarely!(
+                    warn, cause = error,
+                    %error, "cannot fire schedules or expire jobs; will retry"
+                );
             }
         }
     }
@@ -112,14 +120,22 @@ async fn fire(store: &Store, due: &DuePeriodic) -> Result<Fired, Error> {
         Ok(plan) => plan,
         Err(error) => {
             // Another version of the program may be able to parse and fire the schedule.
-            tracing::warn!(name = due.name, %error, "the schedule cannot be parsed");
+            crate::log_rarely!(
+                warn, cause = due.name,
+                name = due.name, %error, "the schedule cannot be parsed"
+            );
             return Ok(Fired::Taken);
         }
     };
 
     let fired = store.fire_periodic(due, &plan).await?;
     if fired == Fired::NoKind {
-        tracing::warn!(name = due.name, "the kind of a periodic job is deleted; skipping ticks");
+        crate::log_rarely!(
+            warn,
+            cause = due.name,
+            name = due.name,
+            "the kind of a periodic job is deleted; skipping ticks"
+        );
     }
     Ok(fired)
 }

@@ -152,7 +152,10 @@ async fn despite<F: Future<Output = Result<(), Error>>>(
     loop {
         match step().await {
             Err(error) if may_pass(&error) => {
-                tracing::warn!(%error, "the run cannot finish yet; will retry");
+                crate::log_rarely!(
+                    warn, cause = error,
+                    %error, "the run cannot finish yet; will retry"
+                );
             }
             ended => return ended,
         }

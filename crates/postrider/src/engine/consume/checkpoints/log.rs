@@ -197,7 +197,10 @@ impl Checkpoints {
 
             let is_closed = self.log.state().is_closed;
             if is_closed || !error.is_transient() {
-                tracing::warn!(%error, job = lease.job_id, "entries of a job's log are lost");
+                crate::log_rarely!(
+                    warn, cause = error,
+                    %error, job = lease.job_id, "entries of a job's log are lost"
+                );
                 self.log.state().note_loss(entries);
                 return false;
             }

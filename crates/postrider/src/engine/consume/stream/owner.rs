@@ -222,7 +222,12 @@ impl Owner {
         }
 
         if let Some(error) = failure {
-            tracing::warn!(error = &error as &dyn std::error::Error, "a claim failed");
+            crate::log_rarely!(
+                warn,
+                cause = error,
+                error = &error as &dyn std::error::Error,
+                "a claim failed"
+            );
             self.signals.health.failed(Part::Claims, &error);
         }
         // A refused outcome keeps its key stopped, which is no reason to hurry.
