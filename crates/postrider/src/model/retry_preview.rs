@@ -188,6 +188,9 @@ pub(crate) struct RetryRisks {
     pub(crate) superseded: Count,
     /// The selected jobs that a bulk retry does not take.
     pub(crate) left_out: Count,
+    /// The jobs that have not failed, and that a bulk retry takes because it names no state.
+    pub(crate) cancelled: Count,
+    pub(crate) scheduled: Count,
 }
 
 impl RetryRisks {
@@ -215,7 +218,15 @@ impl RetryRisks {
                  obsolete; to run one anyway, retry it by its id"
             )
         });
-        joined([risks, left_out])
+
+        let revived =
+            jobs(self.cancelled).map(|jobs| format!("revives {jobs} that somebody cancelled"));
+        let early = jobs(self.scheduled).map(|jobs| format!("runs {jobs} ahead of schedule"));
+        let unfailed = revived.into_iter().chain(early).reduce(|one, other| one + " and " + &other);
+        let unfailed = unfailed.map(|does| {
+            format!("the retry {does}; to take only failed jobs, select the states discarded and retryable")
+        });
+        joined([risks, unfailed, left_out])
     }
 
     /// Warns of a retry that breaks an order or a deadline, or does outdated work. `name` says how

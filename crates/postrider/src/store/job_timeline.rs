@@ -127,6 +127,8 @@ pub(super) fn retry_risks(row: &Row) -> Result<RetryRisks, Error> {
         expired: Count::scanned(row.try_get("expired")?, is_partial),
         superseded: Count::scanned(row.try_get("superseded")?, is_partial),
         left_out: Count::scanned(row.try_get("left_out")?, is_partial),
+        cancelled: Count::scanned(row.try_get("cancelled")?, is_partial),
+        scheduled: Count::scanned(row.try_get("scheduled")?, is_partial),
     })
 }
 

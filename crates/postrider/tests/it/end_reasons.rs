@@ -112,6 +112,25 @@ async fn a_search_for_its_error_retries_an_expired_job_with_a_warning() {
 }
 
 #[tokio::test]
+async fn a_bulk_retry_without_a_state_warns_of_the_jobs_that_have_not_failed() {
+    let fixture = Fixture::new().await;
+    fixture.kinds(&["k"]).await;
+    store_ended(&fixture, "cancelled", Some(EndReason::Cancelled), "cancelled by a person").await;
+    fixture
+        .sql("select postrider.enqueue('k', delay => unnest('{0,1 day,2 days}'::interval[]))")
+        .await;
+    let admin = fixture.admin().await;
+
+    let warning = admin.bulk_retry_warning(&JobSelection::default()).await.unwrap().unwrap();
+    let expected = "the retry revives 1 job that somebody cancelled and runs 2 jobs ahead";
+    assert!(warning.starts_with(expected), "{warning}");
+
+    let states = vec![JobView::Cancelled, JobView::Scheduled];
+    let named = JobSelection { states, ..JobSelection::default() };
+    assert_eq!(admin.bulk_retry_warning(&named).await.unwrap(), None);
+}
+
+#[tokio::test]
 async fn the_database_and_the_library_know_the_same_reasons() {
     let fixture = Fixture::new().await;
     let stored = fixture.texts("select unnest(enum_range(null::postrider.end_reason))::text").await;

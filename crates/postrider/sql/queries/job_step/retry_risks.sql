@@ -10,7 +10,8 @@ select events.*, ends.*,
   (
     select count(*) from unnest(:ids) i(id) where {has_parent_moved_on(job => i.id)}
   ) as left_children,
-  0::bigint as left_out, false as is_partial, false as is_cut
+  0::bigint as left_out, 0::bigint as cancelled, 0::bigint as scheduled,
+  false as is_partial, false as is_cut
 from (
   select count(s.discard_event_id) as discard_events, count(s.cancel_event_id) as cancel_events
   from {schema}.job_step s

@@ -1,12 +1,15 @@
 -- Counts the selected ended jobs that a retry leaves out. Of the others, it counts those whose last
 -- event has been recorded, those whose parent has moved on, and the `end_risks`.
 --
+-- If no state is selected, it also counts the cancelled jobs, and the scheduled ones among the
+-- newest unfinished jobs, because the operator may not expect a retry to take those.
+--
 -- It reads the newest discarded jobs of the subscriptions with such an event or with order. If there
 -- are children, it reads those of all kinds too. It also reads the newest ended jobs of any
 -- subscription. `is_cut` says that an event, a parent or an order may have been missed.
 --
--- `job_selection` declares the parameters. Indexes: job_discarded_of_subscription, the primary key
--- of job_discarded, a_step_is_stored_once, and those of `step_of_child`.
+-- `job_selection` declares the parameters. Indexes: job_discarded_of_subscription, the primary keys
+-- of job and job_discarded, a_step_is_stored_once, and those of `step_of_child`.
 --
 -- Always one row.
 with children as (
@@ -43,6 +46,15 @@ ended as materialized (
   limit :jobs_max
 ),
 
+unfinished as materialized (
+  select j.id, j.subscription_id, j.tenant, j.last_error, j.created_at, j.due_at,
+    {shown_state(job => j)} as shown
+  from {schema}.job j
+  where :states is null
+  order by j.id desc
+  limit :jobs_max
+),
+
 selected as materialized (
   select l.*, {is_left_out(job => l, error => :error)} as is_left_out
   from (
@@ -61,7 +73,12 @@ select
     as left_children,
   {end_risks(job => l)},
   (select count(*) from selected where is_left_out) as left_out,
-  (select count(*) from ended) = :jobs_max as is_partial,
+  count(*) filter (where :states is null and l.state = 'cancelled') as cancelled,
+  (
+    select count(*) from unfinished u
+    where u.shown = 'scheduled' and not {is_suspended(job => u)} and {job_selection(job => u)}
+  ) as scheduled,
+  :jobs_max in ((select count(*) from ended), (select count(*) from unfinished)) as is_partial,
   (select count(*) from discarded) = :jobs_max
     or (select count(*) from ended) = :jobs_max
       and (:states is null or 'cancelled' = any(:states))
