@@ -3,6 +3,7 @@
 import "../src/index.js";
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { runInThisContext } from "node:vm";
 import type { JobLine } from "../src/app/received.js";
 import { Run } from "../src/app/run.js";
 import type { RunningJob } from "../src/index.js";
@@ -57,6 +58,7 @@ test("a source that does not fit the stack trace says nothing", () => {
 type Handler = (job: RunningJob) => unknown;
 
 const seen: string[] = [];
+const warnings: string[] = [];
 const lock = { close: () => void seen.push("freed") };
 
 async function compensates(job: RunningJob): Promise<void> {
@@ -82,7 +84,7 @@ async function suspend(handler: Handler): Promise<string> {
     mainUrl: "",
     handlers: new Map([["naps", { call: handler, written: handler }]]),
     hooks: [],
-    logger: { warn() {}, error: assert.fail },
+    logger: { warn: (line: string) => warnings.push(line), error: assert.fail },
     requests,
     onStrayError: () => assert.fail(),
   };
@@ -135,4 +137,15 @@ test("a catch in a function that is called by its name sees no suspension", asyn
   ];
 
   for (const handler of handlers) assert.equal(await suspend(handler), "", `${handler}`);
+});
+
+test("a catch whose source cannot be read gets the suspension, and the log warns", async () => {
+  // As under tsx, no file has the code that runs.
+  const pay = runInThisContext(
+    "(async function pay(job, seen) { try { await job.sleep('nap', 1) } catch { seen.push('caught') } })",
+    { filename: "payment.ts" },
+  );
+
+  assert.equal(await suspend(async (job) => void (await pay(job, seen))), "caught");
+  assert.match(`${warnings.at(-1)}`, /any `catch` of pay in payment.ts gets the error Suspended/);
 });

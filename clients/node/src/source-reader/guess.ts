@@ -18,7 +18,7 @@ export function shouldLeave(
   handler: AwaitedHandler & { name: string },
   rules: Rules,
 ): boolean {
-  const { isCaught, catchesAt, hasCleanup } = pathOf(halt, uses, handler);
+  const { isCaught, catchesAt, unread, hasCleanup } = pathOf(halt, uses, handler);
   const isLeft = isCaught && !hasCleanup;
 
   const fate = isLeft
@@ -26,6 +26,12 @@ export function shouldLeave(
     : `gets the error ${halt.name}, since \`${handler.name}\` may have something to free there`;
   for (const place of catchesAt) {
     rules.warn(`the \`catch\` around ${place} ${fate}. ${ADVICE}`, `${place} ${fate}`);
+  }
+
+  const why = "since its source cannot be read, as under tsx";
+  for (const place of unread) {
+    const problem = `any \`catch\` of ${place} gets the error ${halt.name}, ${why}`;
+    rules.warn(`${problem}. ${ADVICE}`, problem);
   }
 
   return isLeft;

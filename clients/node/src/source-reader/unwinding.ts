@@ -36,6 +36,8 @@ export interface Path {
   isCaught: boolean;
   /** Where any `catch` is. */
   catchesAt: string[];
+  /** The functions whose source cannot be read, so that any `catch` in them is unknown. */
+  unread: string[];
   /** Whether something would be freed, or might be. */
   hasCleanup: boolean;
 }
@@ -62,7 +64,7 @@ export function pathOf(error: Error, used: Uses, awaited: AwaitedHandler): Path 
 
   // A trace also ends at a `Promise.all` that another member has rejected.
   const isComplete = end >= 0 || (hasSettled && isCombinator(sites.at(-1)));
-  const path: Path = { isCaught: false, catchesAt: [], hasCleanup: !isComplete };
+  const path: Path = { isCaught: false, catchesAt: [], unread: [], hasCleanup: !isComplete };
 
   const expected = RegExp(error.name === "Suspended" ? "Suspended" : "Interrupted|[aA]borted");
   const add = (enclosure: Enclosure | undefined, site: NodeJS.CallSite | undefined) => {
@@ -98,6 +100,8 @@ export function pathOf(error: Error, used: Uses, awaited: AwaitedHandler): Path 
     const isBesideHandler = site.getFileName() === outermost?.getFileName();
     const enclosure = enclosureOf(site, isBesideHandler ? own : undefined);
     add(enclosure, site);
+    if (!enclosure)
+      path.unread.push(`${site.getFunctionName() ?? "a function"} in ${site.getFileName()}`);
 
     if (enclosure && !callsIt(enclosure) && mayHideCleanup()) path.hasCleanup = true;
     callee = site.getFunctionName()?.split(".").at(-1) ?? "";
