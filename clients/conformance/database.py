@@ -116,6 +116,10 @@ class Database:
             where s.hold is not null"""
         return {job["name"] for job in self.connection.execute(query)}
 
+    def has_dropped_output(self, name: str) -> bool:
+        query = "select from postrider.job_step where job_id = %s and has_dropped_output"
+        return self.connection.execute(query, [self.id_of(name)]).rowcount > 0
+
     def id_of(self, name: str) -> int:
         return int(self._jobs[name]["id"])
 

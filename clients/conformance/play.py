@@ -180,6 +180,8 @@ class Play:
                 return status.get("output")
             if field == "due_in_hours":
                 return self._database.due_in_hours(name)
+            if field == "has_dropped_output":
+                return self._database.has_dropped_output(name)
             if field == "written":
                 return self._database.written(name)
             raise ValueError(f"row {self.row.number} expects the unknown field `{field}`")

@@ -26,6 +26,7 @@ export {
   InvalidError,
   JobFailedError,
   JobNotFoundError,
+  OutputLostError,
   PostriderError,
   RejectedError,
   RolledBackError,

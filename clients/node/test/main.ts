@@ -11,6 +11,7 @@ import "./following.js";
 import "./hosted.js";
 import "./job-log.js";
 import "./keys.js";
+import "./lost-outputs.js";
 import "./order-process.js";
 import "./program.js";
 import "./recorder.js";

@@ -330,8 +330,11 @@ test("steps", async (t) => {
 
   await t.test("that fail unawaited are only logged without `strict`", async () => {
     logged.length = 0;
-    await ends(await start(failsUnawaited));
+    const id = await start(failsUnawaited);
+    await ends(id);
 
+    const unseen = `select unseen_steps from job_step where job_id = ${id} and name = ''`;
+    assert.deepEqual(await rows(unseen), [[["early"]]]);
     assert.match(logged.join("\n"), /did not await a call that failed.*lost/);
     assert.match(logged.join("\n"), /`early`: has failed, but nothing awaited it. With `strict`/);
   });

@@ -337,3 +337,19 @@ test("misconfiguration is reported", async () => {
   await assert.rejects(worker.serve(), { name: "RejectedError", message: /--sink pull/ });
   await assert.rejects(newWorker({ token: "wrong" }).job("mail", hang).serve(), { code: "401" });
 });
+
+test("a value that is not stored is warned of once, unless `storeOutputs` is false", async (t) => {
+  for (const [kind, options, warnings] of [
+    ["unasked", {}, 1],
+    ["unwanted", { storeOutputs: false }, 0],
+  ] as const) {
+    const ids = await enqueue(kind, 2);
+    serve(
+      t,
+      newWorker(options).job(kind, () => 7),
+    );
+
+    await until(() => rows(`select id from job where id in (${ids})`), []);
+    assert.equal(logged.split(`\`${kind}\` returns is dropped`).length - 1, warnings);
+  }
+});

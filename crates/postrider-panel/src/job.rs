@@ -86,6 +86,7 @@ fn view(
             section #error data-live { (banners::error(shown)) }
             section #waiting data-live { @if let Some(waiting) = waiting {
                 (banners::wait(frame, job, waiting)) } }
+            section #oversights data-live { (banners::oversights(stored)) }
             section #differences data-live { (banners::differences(frame, stored)) }
             section #misses data-live { (banners::near_misses(frame, near_misses)) }
             section #discard data-live { (banners::end_events(shown)) }

@@ -79,7 +79,7 @@ mod watches;
 mod workers;
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use postrider_core::SinkType;
 use time::OffsetDateTime;
@@ -229,12 +229,14 @@ pub struct Admin {
     pub(crate) store: Store,
     pub(crate) pulls: Arc<waiting_pulls::WaitingPulls>,
     sinks: Arc<[SinkType]>,
+    /// Starts with the first wait for a job.
+    follower: Arc<OnceLock<crate::Follower>>,
 }
 
 impl Admin {
     /// Returns the admin with which an engine checks and stores its declarations.
     pub(crate) fn of_engine(store: Store) -> Self {
-        Self { store, pulls: Arc::default(), sinks: Arc::default() }
+        Self { store, pulls: Arc::default(), sinks: Arc::default(), follower: Arc::default() }
     }
 
     /// Connects and checks that the schema version matches this program.
@@ -247,7 +249,7 @@ impl Admin {
         let client = database.connect_when_free().await?;
         migrate::require_current(&client, schema).await?;
         let store = Store::new(database, schema).unnamed_statements().patient();
-        Ok(Self { store, pulls: Arc::default(), sinks: Arc::default() })
+        Ok(Self::of_engine(store))
     }
 
     /// Registers sink types. A subscription with a sink can only be created if the sink type is

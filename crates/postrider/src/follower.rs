@@ -14,7 +14,7 @@ use std::time::Duration;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 
-use self::checker::{Checker, News, Question, Waiter};
+use self::checker::{Checker, News, Question, Reach, Waiter};
 use crate::model::duration::bounded;
 use crate::{Awaited, Database, Error, ErrorKind, JobEnd, JobRef, LogPage, Schema};
 
@@ -56,8 +56,18 @@ impl Follower {
     /// Outside a Tokio runtime.
     #[must_use]
     pub fn new(database: &Database, schema: &Schema) -> Self {
+        Self::start(Checker::new(database, schema, Reach::NamedJobs))
+    }
+
+    /// Starts a follower that finds any job by its id alone. It needs to read the tables, and reads
+    /// no logs.
+    pub(crate) fn of_all_jobs(database: &Database, schema: &Schema) -> Self {
+        Self::start(Checker::new(database, schema, Reach::AllJobs))
+    }
+
+    fn start(checker: Checker) -> Self {
         let (waiters, arrivals) = mpsc::unbounded_channel();
-        tokio::spawn(Checker::new(database, schema).run(arrivals));
+        tokio::spawn(checker.run(arrivals));
         Self { waiters, slots: Arc::new(Semaphore::new(WAITERS_MAX)) }
     }
 

@@ -266,6 +266,15 @@ const MIGRATIONS: &[Migration<'static>] = &[
         indexes: &[Index { name: "job_failed", table: "job_discarded", definition: OF_FAILED }],
         ..migration!(86, "failed_jobs", "0086_failed_jobs")
     },
+    migration!(87, "oversights", "0087_oversights"),
+    Migration {
+        indexes: &[Index {
+            name: "job_step_unseen",
+            table: "job_step",
+            definition: "(job_id) where unseen_steps is not null",
+        }],
+        ..migration!(88, "unseen_steps", "0088_unseen_steps")
+    },
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -340,6 +349,7 @@ const FUNCTIONS: &[&str] = &[
     function!("expiry"),
     function!("job_log"),
     function!("follow"),
+    function!("oversights"),
     function!("cron"),
     function!("schedules"),
     function!("erase_rows"),

@@ -50,6 +50,7 @@ mod job;
 mod job_bulk;
 mod job_claim;
 pub(crate) mod job_group;
+mod job_oversight;
 mod job_reasons;
 mod job_rescue;
 mod job_retry_from;
@@ -296,6 +297,10 @@ impl Store {
     pub(crate) fn sibling(&self, database: &Database) -> Self {
         let pool = Pool::new(database.clone(), self.pool.backends.clone());
         Self { pool, followers: Arc::default(), ..self.clone() }
+    }
+
+    pub(crate) fn database(&self) -> &Database {
+        &self.pool.database
     }
 
     /// Returns this database's entry in the list of its fleet.

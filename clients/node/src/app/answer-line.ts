@@ -2,7 +2,15 @@
 
 import { Snooze } from "../base/outcomes.js";
 import type { Ending } from "../handlers/verdict.js";
-import { cut, type Failure, failure, type Logger, outputJson } from "../values/report.js";
+import {
+  BATCH_HAS_NO_OUTPUT,
+  cut,
+  type Failure,
+  failure,
+  type Logger,
+  outputJson,
+  warnOfDroppedOutput,
+} from "../values/report.js";
 import type { Run } from "./run.js";
 
 /** For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six. */
@@ -29,7 +37,12 @@ export function answerLine(run: Run, ending: Ending | undefined, logger: Logger)
   }
 
   const head = JSON.stringify({ type: "done", ...fields });
-  if (ending.output === undefined || run.batch) return head;
+  if (run.batch) {
+    warnOfDroppedOutput(run.name, ending.output, BATCH_HAS_NO_OUTPUT, run.rules);
+    return head;
+  }
+
+  if (ending.output === undefined || ending.output === run.givenOutput) return head;
   return `${head.slice(0, -1)},"output":${outputJson(`${run}`, ending.output, logger, run.rules)}}`;
 }
 

@@ -493,7 +493,7 @@ export class App<Strict extends boolean = boolean> {
     const call = async (batch: RunningBatchOf & Received<RunningBatch>) => {
       if (hasSchema) await batch.prepare(parse);
       batch.signal.throwIfAborted();
-      if (batch.deliveries.length > 0) await handle(batch);
+      return batch.deliveries.length > 0 ? await handle(batch) : undefined;
     };
     const handler = { call, written: handle, isPipelined };
     this.#add(this.#handled, name, { ...subscription, handler, takesBatch: true });

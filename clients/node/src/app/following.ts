@@ -9,6 +9,7 @@ import {
   invalid,
   JobFailedError,
   JobNotFoundError,
+  OutputLostError,
   type PostriderError,
   rejectUnknown,
   SchemaError,
@@ -34,6 +35,7 @@ const TEXT_BYTES_MAX = 65_536;
 
 const BY_CODE: Record<string, typeof PostriderError> = {
   not_found: JobNotFoundError,
+  output_lost: OutputLostError,
   invalid: InvalidError,
   schema: SchemaError,
 };

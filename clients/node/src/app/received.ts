@@ -44,7 +44,8 @@ interface Completable {
    * );
    * ```
    * @param tx - An open transaction in the database that holds the job.
-   * @param output - A JSON value to store as the job's output. By default there is none.
+   * @param output - A JSON value to store as the job's output. By default there is none. Another
+   *   value that the handler returns afterwards comes too late, and is dropped with a warning.
    * @throws
    * - {@link StaleError} (`PR005`) if the job's lease was lost, so that another worker may have the
    *   job. The transaction then cannot commit.

@@ -83,6 +83,8 @@ export class Run {
   hasEnded = false;
   hasThrown = false;
   isInTransaction = false;
+  /** What the handler has given to `complete`. To return it too drops nothing. */
+  givenOutput: unknown;
   /** Whether a failure of this last attempt may give the job new attempts. */
   mayRenew = false;
 
@@ -210,8 +212,9 @@ export class Run {
 
     const call = `complete(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;
-    await this.callHeld(tx, call, { output: completedOutput(output, this.rules) });
+    await this.callHeld(tx, call, { output: completedOutput(this.name, output, this.rules) });
     this.isInTransaction = true;
+    this.givenOutput = output;
   }
 
   async completeMany(tx: Transaction, ids: number[]): Promise<void> {

@@ -175,7 +175,8 @@ export class EngineError extends PostriderError {
 
 /**
  * {@link JobKind.result} or {@link JobKind.follow} has found no job with this id. The job is not
- * committed yet, is past its retention, or has another kind or tenant.
+ * committed yet, or has another kind or tenant. Or it is gone: past its retention, purged, erased
+ * or moved with its tenant.
  * @category Errors
  */
 export class JobNotFoundError extends PostriderError {
@@ -189,6 +190,16 @@ export class JobNotFoundError extends PostriderError {
  */
 export class WaitTimeoutError extends PostriderError {
   static override readonly name: string = "WaitTimeoutError";
+}
+
+/**
+ * The job for which {@link JobKind.result} has waited has completed, but what its handler returned
+ * is lost. The value was too large, was not JSON, or has been erased; the message says which. The
+ * job's work is done.
+ * @category Errors
+ */
+export class OutputLostError extends PostriderError {
+  static override readonly name: string = "OutputLostError";
 }
 
 /**
@@ -210,7 +221,10 @@ export class JobFailedError extends PostriderError {
   /** Creates an error, for example for a test that stands in for `result`. */
   constructor(kind: string, jobId: number, state: JobFailedError["state"], error: string | null) {
     const [summary] = (error ?? "").split("\n");
-    super(`job ${jobId} of ${kind} was ${state}${summary && `: ${summary}`}`);
+    // A cancelled job keeps the error of an earlier attempt, which is not the cause.
+    const detail = state === "cancelled" ? ` (last error: ${summary})` : `: ${summary}`;
+
+    super(`job ${jobId} of ${kind} was ${state}${summary && detail}`);
     this.jobId = jobId;
     this.state = state;
     this.error = error;

@@ -9,19 +9,28 @@ import type { BatchOf } from "../handlers/batch.js";
 import type { Delivery } from "../handlers/messages.js";
 import { Scope, stolenMsMax } from "../handlers/scope.js";
 import type { Ending } from "../handlers/verdict.js";
-import { describe, failure, type Logger, outputJson } from "../values/report.js";
+import {
+  describe,
+  failure,
+  type Logger,
+  outputJson,
+  warnOfDroppedOutput,
+} from "../values/report.js";
 
 export const STOPPING = "the worker is stopping";
+const NOT_ASKED = "set `storeOutputs` to true, or to false if that is meant";
 
 /** The worker's settings that its attempts need. */
 export interface Context {
   logger: Logger;
-  storeOutputs: boolean;
+  storeOutputs: boolean | undefined;
 }
 
 /** A leased job or event, bound to its handler. */
 export interface Leased {
   name: string;
+  /** The job's kind or subscription. */
+  handlerName: string;
   receipt: string;
   isInLane: boolean;
   timeoutMs: number;
@@ -157,7 +166,7 @@ export class Attempt {
 
   /** Runs the handler, and calls `answer` at most once. */
   async run(answer: (outcome: Outcome) => void): Promise<void> {
-    const { name, timeoutMs, handle } = this.leased;
+    const { name, handlerName, timeoutMs, handle } = this.leased;
     const { logger, storeOutputs } = this.#context;
 
     const scope = new Scope(name, logger);
@@ -176,8 +185,10 @@ export class Attempt {
     try {
       this.#interrupted.signal.throwIfAborted();
       const output = await scope.run(() => handle(this.#interrupted.signal), fail);
+      const rules = new Rules(undefined, logger);
+      if (storeOutputs === undefined) warnOfDroppedOutput(handlerName, output, NOT_ASKED, rules);
       if (storeOutputs && output !== undefined)
-        outcome.outputJson = outputJson(name, output, logger, new Rules(undefined, logger));
+        outcome.outputJson = outputJson(name, output, logger, rules);
     } catch (thrown) {
       ending = { thrown };
       outcome = this.#outcome(thrown);

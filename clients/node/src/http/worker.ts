@@ -6,6 +6,7 @@
 import { hostname } from "node:os";
 import { DAY, HOUR, milliseconds } from "../base/duration.js";
 import { invalid, RejectedError } from "../base/errors.js";
+import { Rules } from "../base/strict.js";
 import { backoff, pause } from "../base/timers.js";
 import { BatchOf, checkBatch } from "../handlers/batch.js";
 import { flushHooks, within, withSpanHook } from "../handlers/hooks.js";
@@ -24,7 +25,12 @@ import { SentryReporter, type SentrySdk } from "../handlers/sentry.js";
 import { runUntilSignal } from "../handlers/signals.js";
 import { refusedSteps } from "../steps/methods.js";
 import { copied } from "../values/json.js";
-import { failure, type Logger } from "../values/report.js";
+import {
+  BATCH_HAS_NO_OUTPUT,
+  failure,
+  type Logger,
+  warnOfDroppedOutput,
+} from "../values/report.js";
 import { Answers, RECEIPTS_MAX } from "./acknowledgements.js";
 import {
   Attempt,
@@ -92,8 +98,8 @@ export interface WorkerOptions {
   stuckAfterMs?: number;
 
   /**
-   * Whether what a handler returns is stored as the job's output.
-   * @defaultValue false
+   * Whether what a handler returns is stored as the job's output. `false` drops it in silence.
+   * @defaultValue It is dropped, with one warning for each handler
    */
   storeOutputs?: boolean;
 
@@ -205,7 +211,7 @@ export class Worker {
     this.#leaseMs = milliseconds("leaseMs", options.leaseMs ?? 30_000, 1_000, 12 * HOUR);
     this.#graceMs = milliseconds("graceMs", options.graceMs ?? 20_000, 0, DAY);
     this.#stuckAfterMs = milliseconds("stuckAfterMs", options.stuckAfterMs ?? 600_000, 0, DAY);
-    this.#context = { logger, storeOutputs: options.storeOutputs ?? false };
+    this.#context = { logger, storeOutputs: options.storeOutputs };
     const terms = { leaseMs: this.#leaseMs, stuckAfterMs: this.#stuckAfterMs, logger };
     this.#presence = new Presence(this.#api, terms);
     this.#answers = new Answers(this.#api, logger);
@@ -232,6 +238,7 @@ export class Worker {
   ): this {
     return this.#add("kinds", kind, handler, options, (job: PulledJob<T>) => ({
       name: `job ${job.id} of ${kind}`,
+      handlerName: kind,
       receipt: job.receipt,
       isInLane: job.is_in_lane,
       timeoutMs: job.timeout_ms,
@@ -301,7 +308,11 @@ export class Worker {
     const timeoutOf = timeouts(options.timeoutMs);
     const start = (pulled: PulledEvent<T>[], signal: AbortSignal) => {
       const batch = new BatchOf<unknown>(name, pulled, signal);
-      const call = async () => this.#within(batch.first, () => handler(batch as Batch<T>));
+      const call = async () => {
+        const output = await this.#within(batch.first, () => handler(batch as Batch<T>));
+        const rules = new Rules(undefined, this.#context.logger);
+        warnOfDroppedOutput(name, output, BATCH_HAS_NO_OUTPUT, rules);
+      };
       return { batch, ended: call() };
     };
     const alone = (pulled: PulledEvent<T>): Leased => ({
@@ -600,5 +611,6 @@ function timeouts(ownMs: number | undefined): (pulled?: PulledEvent<unknown>) =>
 }
 
 function leasedEvent(subscription: string, { event, receipt, is_in_lane }: PulledEvent<unknown>) {
-  return { name: `event ${event.id} of ${subscription}`, receipt, isInLane: is_in_lane };
+  const name = `event ${event.id} of ${subscription}`;
+  return { name, handlerName: subscription, receipt, isInLane: is_in_lane };
 }

@@ -169,6 +169,7 @@ export class JobKind<Input = unknown, Output = unknown, Checked = Output> {
    * ```
    * @throws
    * - {@link JobFailedError} if the job was discarded or cancelled.
+   * - {@link OutputLostError} if the job has completed, but its output was not stored or is erased.
    * - {@link WaitTimeoutError} if the job has not ended in time, by default 30 seconds. It goes on.
    * - {@link JobNotFoundError} if this kind and tenant have no such job.
    * - {@link InvalidError} if `id` is no whole number, or an option is invalid.

@@ -3,7 +3,7 @@
 // Both go in parts, so that no line holds them all. A run whose children exist already checks and
 // sends only the first part.
 
-import { invalid, rejectUnknown } from "../base/errors.js";
+import { InvalidError, invalid, rejectUnknown } from "../base/errors.js";
 import { ChildFailed, Discard } from "../base/outcomes.js";
 import type { Rules } from "../base/strict.js";
 import { elements } from "../recording/recorder.js";
@@ -166,9 +166,19 @@ export class ChildrenOf implements Children {
       if (typeof error === "string") return new ChildFailed(name, error, job_id);
 
       // An erased child has succeeded, whatever the schema of its output allows.
-      return this.#schema && !erased ? validated(this.#schema, output, "output") : output;
+      if (!this.#schema || erased) return output;
+
+      return validated(this.#schema, output, "output").catch((problem) => {
+        throw output === null && problem instanceof InvalidError ? noOutput(job_id) : problem;
+      });
     };
 
     return Promise.all(entries.map(read));
   }
+}
+
+function noOutput(jobId: number): InvalidError {
+  const message = `output: job ${jobId} has completed without one, but the schema needs one`;
+  const hint = "If its handler calls `complete`, it must give the output to that call.";
+  return new InvalidError(message, { field: "output", hint });
 }

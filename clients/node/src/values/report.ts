@@ -49,11 +49,30 @@ export function outputJson(job: string, output: unknown, logger: Logger, rules: 
 }
 
 /** Returns the output for `complete`. Text that `jsonb` refuses would undo the job's work. */
-export function completedOutput(output: unknown, rules: Rules): Written | undefined {
+export function completedOutput(name: string, output: unknown, rules: Rules): Written | undefined {
   if (output === undefined || output === null) return undefined;
 
   const text = stringifyResult(output, "output", rules);
-  return new Written(fitsJsonb(text) ? text : JSON.stringify({ output_not_stored: NOT_JSONB }));
+  if (fitsJsonb(text)) return new Written(text);
+
+  rules.warn(`an output of \`${name}\` is not stored: ${NOT_JSONB}`, `${name} completes with NUL`);
+  return new Written(JSON.stringify({ output_not_stored: NOT_JSONB }));
+}
+
+export const BATCH_HAS_NO_OUTPUT =
+  "a batch has no outputs. Return nothing, and report a failed delivery with `batch.fail`";
+
+/** Warns once for each handler, if it has returned a value. */
+export function warnOfDroppedOutput(
+  name: string,
+  output: unknown,
+  why: string,
+  rules: Rules,
+): void {
+  if (output === undefined || output === null) return;
+
+  const message = `the value that the handler of \`${name}\` returns is dropped: ${why}`;
+  rules.warn(message, `${name} drops its value`);
 }
 
 /** Returns a report of progress. Text that `jsonb` refuses would fail every attempt. */

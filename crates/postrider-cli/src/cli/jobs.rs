@@ -218,7 +218,7 @@ fn facts(shown: &Shown, output: Output) -> String {
         ("state", output.word(state)),
         ("reason", reason.map(|it| format!("{it}: {}", it.words())).unwrap_or_default()),
         ("waiting", waiting.as_ref().map(|why| safe(&why.sentence)).unwrap_or_default()),
-        ("warning", differences(stored, DifferenceState::Warned)),
+        ("warning", warnings(stored)),
         ("allowed", differences(stored, DifferenceState::Allowed)),
         ("near miss", steps::near_misses(near_misses)),
         (
@@ -265,6 +265,12 @@ fn facts(shown: &Shown, output: Output) -> String {
             },
         ),
     ])
+}
+
+fn warnings(stored: &JobSteps) -> String {
+    let mut lines = Vec::from_iter(stored.oversights_in_words().iter().map(|words| safe(words)));
+    lines.push(differences(stored, DifferenceState::Warned));
+    lines.join("\n").trim_end().to_owned()
 }
 
 fn differences(stored: &JobSteps, state: DifferenceState) -> String {

@@ -75,6 +75,14 @@ pub(super) fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup 
     } } }
 }
 
+/// Lists what the job has completed without.
+pub(super) fn oversights(steps: &JobSteps) -> Markup {
+    let sentences = steps.oversights_in_words();
+    html! { @if !sentences.is_empty() { ul .alerts { @for sentence in &sentences {
+        li .mild { span { strong { "Warning: " } (prose(sentence)) "." } }
+    } } } }
+}
+
 /// Lists the differences in spite of which the job has gone on.
 pub(super) fn differences(frame: &Frame, steps: &JobSteps) -> Markup {
     let past =

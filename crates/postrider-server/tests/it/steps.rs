@@ -375,3 +375,28 @@ async fn a_held_job_shows_its_difference_everywhere_until_it_is_allowed() {
         1
     );
 }
+
+#[tokio::test]
+async fn what_a_job_has_completed_without_is_shown_wherever_the_job_is() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    let program = &served.program;
+    worker.ask(json!({ "type": "step", "name": "charge" }), "run").await;
+    worker.ask(json!({ "type": "unawaited", "name": "charge" }), "finished").await;
+    let warning = worker.line("warning", 1).await.to_string();
+    assert!(warning.contains("set `strict` on the app"), "{warning}");
+
+    let complete = "select postrider.complete(id, lease_token) from postrider.job";
+    program.client.batch_execute(complete).await.unwrap();
+    worker.send(json!({ "type": "done", "id": 1, "in_transaction": true, "output": 7 })).await;
+    worker.engine.wait_for("returned after `complete` is dropped").await;
+
+    program.ok(&["jobs", "show", "1"]).await.says("without its step `charge`").says("pass it to");
+    program.run(&["doctor"]).await.says("a step failed and nothing awaited it: job 1");
+
+    let (_, steps) = read_json(served.get("/v1/jobs/1/steps", "").await).await;
+    assert_eq!(steps["unseen_failures"], json!(["charge"]));
+    assert_eq!(steps["has_dropped_output"], true);
+
+    let page = served.get("/jobs/1", "").await.text().await.unwrap();
+    assert!(page.contains("completed without its step") && page.contains("pass it to"), "{page}");
+}

@@ -434,6 +434,7 @@ begin
       set output = null, headers = null, arguments = case when h.arguments is not null
         then 'null'::jsonb end,
         end_reason = case when h.state <> 'completed' then 'erased'::{schema}.end_reason end,
+        is_output_erased = case when h.output <> 'null' then true else h.is_output_erased end,
         last_error = case when h.last_error is not null or h.state <> 'completed'
           then '[erased]' end
       where h.id = any(ids);

@@ -29,7 +29,8 @@ $$;
 -- Public API: checks many jobs in one call, as the libraries do for their waiters. Returns the
 -- `answers` to the requests that have news, and `is_cut` if it has stopped at about 4 MB. An answer
 -- has the `place` of its request, from 0, and the job's `state`, `output`, `error`, `reason` and
--- log `entries`. Its `state` is null if there is no such job.
+-- log `entries`. Its `state` is null if there is no such job. An output that was erased is given as
+-- an object with the cause in `output_not_stored`, like one that could not be stored.
 --
 -- - `requests`: An array of objects with `job_id`, `tenant` and `kind`, and with `after` to read
 --   the log.
@@ -73,6 +74,12 @@ begin
       select json_agg(e order by e.number)
       from {schema}.job_log(request.job_id, request.after, request.tenant, request.kind) e) end;
     continue when status.state in ('pending', 'running') and entries is null;
+
+    if status.state = 'completed' and status.output is null and request.after is null then
+      status.output := (
+        select '{"output_not_stored": "it was erased"}'::jsonb from {schema}.job_completed h
+        where h.id = request.job_id and h.is_output_erased limit 1);
+    end if;
 
     answer := json_build_object('place', request.place - 1, 'state', status.state,
       'output', case when request.after is null then status.output end, 'error', status.error,

@@ -197,6 +197,8 @@ listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'uncommitted_steps', 'execute'),
   ('engine', 'function', 'fail_step', 'execute'),
   ('engine', 'function', 'handle_failures', 'execute'),
+  ('engine', 'function', 'note_dropped_output', 'execute'),
+  ('engine', 'function', 'note_unseen_step', 'execute'),
   ('engine', 'function', 'end_run', 'execute'),
   ('engine', 'function', 'start_children', 'execute'),
   ('engine', 'function', 'continue_children', 'execute'),

@@ -21,6 +21,7 @@ mod server;
 mod sources;
 mod storage;
 mod timers;
+mod unseen_steps;
 mod upkeep;
 mod waits;
 mod watches;
@@ -346,6 +347,7 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
 
     findings.extend(waits::findings(&admin.store.stalls(true).await?));
     findings.extend(waits::unwatched(&admin.store.unwatched_conditions(None).await?));
+    findings.extend(unseen_steps::completed_without(admin).await?);
     findings.extend(apps::dropped(&admin.store.dropped_declarations().await?));
     findings.extend(replays::stalled(admin).await?);
     findings.extend(schedules::problems(admin).await?);

@@ -7,10 +7,8 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use serde_json::value::RawValue;
-use tokio::time::Instant;
 
 use super::{Admin, reserved};
-use crate::model::duration::bounded;
 use crate::model::event::EventRef;
 use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
@@ -21,10 +19,7 @@ use crate::model::job_search::{ErrorGroups, JobSearch, JobTotals, StateCount};
 use crate::model::page::{Page, check_limit};
 use crate::model::step::{JobStep, JobSteps};
 use crate::store::FoundJob;
-use crate::{Awaited, EndReason, Error, JobEnd, JobState, LogPage};
-
-/// How often to check whether a job has finished.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
+use crate::{Awaited, EndReason, Error, Follower, JobEnd, JobRef, JobState, LogPage};
 
 /// The largest stored payload that a list loads, in bytes; one page may need many payloads.
 const PAYLOAD_BYTES_MAX: i32 = 16 * 1024;
@@ -277,23 +272,14 @@ impl Admin {
         self.store.job_arguments(jobs, PAYLOAD_BYTES_MAX).await
     }
 
-    /// Waits up to `timeout` for a job to finish, polling five times a second. For an enqueued
-    /// job, a [`crate::Follower`] is faster and needs fewer queries.
+    /// Waits up to `timeout` for a job or a delivery to finish, as a [`Follower`] does. The waits
+    /// of this handle and its clones share one further connection.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::NotFound`] when the job does not exist: its transaction has not
-    /// committed, or it has expired.
+    /// See [`Follower::await_job`].
     pub async fn await_job(&self, id: i64, timeout: Duration) -> Result<Awaited<JobEnd>, Error> {
-        let deadline = Instant::now() + bounded(timeout);
-        loop {
-            if let Some(end) = self.store.job_end(id).await? {
-                return Ok(Awaited::Done(end));
-            }
-            if Instant::now() >= deadline {
-                return Ok(Awaited::TimedOut);
-            }
-            tokio::time::sleep_until(deadline.min(Instant::now() + POLL_INTERVAL)).await;
-        }
+        let start = || Follower::of_all_jobs(self.store.database(), &self.store.schema);
+        self.follower.get_or_init(start).await_job(JobRef::new(id), timeout).await
     }
 
     /// Runs a waiting job now, or retries a discarded or cancelled job with at least one attempt

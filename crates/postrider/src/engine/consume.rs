@@ -25,6 +25,7 @@ mod children;
 mod concurrent;
 mod consumer;
 mod delivery;
+mod dropped_output;
 mod failure;
 mod handler;
 #[cfg(feature = "opentelemetry")]

@@ -10,6 +10,7 @@ use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_postgres::Client;
 
+use crate::model::awaited::NO_JOB_HINT;
 use crate::sql::calls::{self, Call, CallTexts};
 use crate::{Database, Error, ErrorKind, JobRef, JobState, LogEntry, Schema};
 
@@ -26,6 +27,15 @@ const CLOSE_AFTER: Duration = Duration::from_secs(300);
 const FEW_WAITERS: usize = 50;
 /// No tenant or kind is longer.
 const NAME_BYTES_MAX: usize = 255;
+
+/// Which jobs a follower finds.
+#[derive(Clone, Copy)]
+pub(super) enum Reach {
+    /// Enqueued jobs of the tenant and the kind that the waiter names, as for an application.
+    NamedJobs,
+    /// All jobs and deliveries, as for an operator.
+    AllJobs,
+}
 
 /// A request of `follow_jobs`.
 #[derive(Debug, Serialize)]
@@ -50,16 +60,19 @@ impl Question {
         Ok(Self { job_id: job.id, tenant: job.tenant.to_owned(), kind, after })
     }
 
-    fn not_found(&self) -> Error {
+    fn not_found(&self, reach: Reach) -> Error {
         let of_kind = self.kind.as_ref().map(|kind| format!(" of the kind {kind}"));
-        let owner = if self.tenant.is_empty() { "without a tenant" } else { "in this tenant" };
-        let message =
-            format!("there is no job {}{} {owner}", self.job_id, of_kind.unwrap_or_default());
+        let (owner, advice) = match reach {
+            Reach::AllJobs => ("", ""),
+            Reach::NamedJobs if self.tenant.is_empty() => {
+                (" without a tenant", "pass its tenant, and ")
+            }
+            Reach::NamedJobs => (" in this tenant", "pass its tenant, and "),
+        };
 
-        Error::new(ErrorKind::NotFound, message).with_hint(
-            "commit the transaction that enqueued it before you wait, and pass its tenant; \
-             by default, a completed job is deleted after 24 hours",
-        )
+        let message =
+            format!("there is no job {}{}{owner}", self.job_id, of_kind.unwrap_or_default());
+        Error::new(ErrorKind::NotFound, message).with_hint(format!("{advice}{NO_JOB_HINT}"))
     }
 }
 
@@ -125,6 +138,7 @@ impl Heard {
 pub(super) struct Checker {
     database: Database,
     schema: Schema,
+    reach: Reach,
     texts: CallTexts,
     client: Option<Client>,
     announced_at: Option<Instant>,
@@ -133,10 +147,11 @@ pub(super) struct Checker {
 }
 
 impl Checker {
-    pub(super) fn new(database: &Database, schema: &Schema) -> Self {
+    pub(super) fn new(database: &Database, schema: &Schema, reach: Reach) -> Self {
         Self {
             database: database.clone().with_purpose("follow"),
             schema: schema.clone(),
+            reach,
             texts: CallTexts::new(schema),
             client: None,
             announced_at: None,
@@ -221,7 +236,7 @@ impl Checker {
             let Waiter { question, reply, .. } = self.waiters.remove(place);
             let entries = entries.unwrap_or_default();
             let news = state.map(|state| News { state, output, error, entries });
-            drop(reply.send(news.map(Some).ok_or_else(|| question.not_found())));
+            drop(reply.send(news.map(Some).ok_or_else(|| question.not_found(self.reach))));
         }
     }
 
@@ -235,10 +250,12 @@ impl Checker {
         let questions = Vec::from_iter(self.waiters.iter().map(|waiter| &waiter.question));
         let requests = serde_json::to_string(&questions).map_err(unexpected)?;
         let announces = self.take_announcement().to_string();
-        let call = Call::from(calls::FollowJobs {
-            requests: Some(&requests),
-            announces: Some(&announces),
-        });
+        let requests = Some(requests.as_str());
+        let announces = Some(announces.as_str());
+        let call = match self.reach {
+            Reach::NamedJobs => Call::from(calls::FollowJobs { requests, announces }),
+            Reach::AllJobs => Call::from(calls::FollowAnyJobs { requests, announces }),
+        };
 
         let text = self.texts.of(&call);
         let parameters = call.typed();

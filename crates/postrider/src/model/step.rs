@@ -39,9 +39,30 @@ pub struct JobSteps {
     pub highest_version: Option<i32>,
     /// How runs have differed from earlier ones. A difference that holds the job comes last.
     pub differences: Vec<Difference>,
+    /// The names of up to 20 steps without which the job has completed: they failed, and nothing
+    /// awaited them. The worker's log has their errors.
+    pub unseen_failures: Vec<String>,
+    /// Whether the handler returned a value after it had completed the job in a transaction, so
+    /// that the value is not the job's output.
+    pub has_dropped_output: bool,
 }
 
 impl JobSteps {
+    /// Says in a sentence each what the job has completed without, and what to do about it.
+    #[must_use]
+    pub fn oversights_in_words(&self) -> Vec<String> {
+        let unseen = self.unseen_failures.iter().map(|step| {
+            format!(
+                "the job completed without its step `{step}`, which failed while nothing awaited \
+                 it; the worker's log has the error"
+            )
+        });
+        let dropped = "the value that the handler returned after `complete` is not the job's \
+                       output; pass it to `complete`";
+
+        unseen.chain(self.has_dropped_output.then(|| dropped.to_owned())).collect()
+    }
+
     /// Names the versions of the code that have run the job, unless that is only the first.
     #[must_use]
     pub fn versions_in_words(&self) -> Option<String> {

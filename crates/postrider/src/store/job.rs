@@ -10,6 +10,7 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
 use super::{PooledTransaction, Store};
+use crate::model::awaited::NO_JOB_HINT;
 use crate::model::job::{JobAttempt, JobSummary, Retried};
 use crate::model::job_context::JobContext;
 use crate::model::job_documents::JobDocuments;
@@ -115,8 +116,7 @@ impl Store {
     pub(crate) async fn job_end(&self, id: i64) -> Result<Option<JobEnd>, Error> {
         let rows = self.query(sql::JobEnd { id: &id }).await?;
         let row = rows.first().ok_or_else(|| {
-            Error::new(ErrorKind::NotFound, format!("there is no job {id}"))
-                .with_hint("commit the transaction that enqueued it before you wait")
+            Error::new(ErrorKind::NotFound, format!("there is no job {id}")).with_hint(NO_JOB_HINT)
         })?;
 
         let word: &str = row.try_get("state")?;

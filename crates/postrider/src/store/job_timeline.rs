@@ -66,6 +66,8 @@ impl Store {
                 found.cancel_event_id = row.try_get("cancel_event_id")?;
                 found.first_version = row.try_get("first_version")?;
                 found.highest_version = row.try_get("highest_version")?;
+                found.unseen_failures = row.try_get("unseen_failures")?;
+                found.has_dropped_output = row.try_get("has_dropped_output")?;
 
                 let all = differences(row).into_iter().chain(difference(row, "hold"));
                 found.differences = all.map(Difference::with_sentence).collect();

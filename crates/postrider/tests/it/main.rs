@@ -130,6 +130,7 @@ mod relay;
 mod replay;
 mod rescue;
 mod rescue_races;
+mod results;
 mod retention;
 mod retention_rules;
 #[cfg(feature = "webhook")]

@@ -4,7 +4,7 @@ import json
 from typing import Any
 
 from .._base.outcomes import STOPS, Interrupted, Snooze, StepFailed, Suspended
-from .._handlers.call import Call, log
+from .._handlers.call import BATCH_HAS_NO_OUTPUT, Call, log
 from .._handlers.messages import Delivery
 from .._steps.failures import FailedAttempt
 from .._values.json import Codec
@@ -51,7 +51,12 @@ def answer_line(call: Call, codec: Codec) -> str:
         return json.dumps(fields)
 
     head = json.dumps({**fields, "type": "done"})
-    return head if call.batch else f'{head[:-1]},"output":{call.output_json(codec)}}}'
+    if call.batch:
+        call.warn_of_dropped_output(BATCH_HAS_NO_OUTPUT)
+        return head
+    if call.output is lease.given_output:
+        return head
+    return f'{head[:-1]},"output":{call.output_json(codec)}}}'
 
 
 def note_failed_steps(call: Call, attempts: list[FailedAttempt]) -> None:

@@ -158,7 +158,15 @@ class JobNotFoundError(PostriderError):
 
     Usually the transaction that enqueued the job has not committed, or `tenant` was left out.
     Retention also deletes finished jobs: by default a completed one after a day, and any other
-    after seven days.
+    after seven days. So do a purge, an erasure with `--delete`, and the move of the job's tenant.
+    """
+
+
+class OutputLostError(PostriderError):
+    """The job has completed, but what its handler returned is lost.
+
+    The value was too large, was not JSON, or has been erased; the message says which. The job's
+    work is done. `JobKind.result` and `JobStatus.typed_output` raise this.
     """
 
 
@@ -189,6 +197,7 @@ class WaitTimeoutError(PostriderError, TimeoutError):
     """
 
 
+NO_OUTPUT_HINT = "If its handler calls `complete`, it must give the output to that call."
 SCHEMA_HINT = "Run `postrider migrate` on this database, or check the schema's name."
 
 # By SQLSTATE, or else by its class: the first two characters.

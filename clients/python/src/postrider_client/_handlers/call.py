@@ -33,6 +33,12 @@ from .monitoring import (
 log = logging.getLogger("postrider_client")
 
 OUTPUT_BYTES_MAX = 256 * 1024
+BATCH_HAS_NO_OUTPUT = (
+    "a batch has no outputs. Return nothing, and report a failed delivery with `Batch.fail`"
+)
+
+# The kinds and subscriptions of whose dropped values this process has warned.
+HANDLERS_WARNED_OF: set[str] = set()
 
 Hook = TypeVar("Hook", bound=Callable[[Job | Delivery], Iterator[None] | AsyncIterator[None]])
 
@@ -304,6 +310,14 @@ class Call:
             error = TimeoutError("the handler timed out, and did not stop")
             self.note_failure(error.with_traceback(stack))
         self.report()
+
+    def warn_of_dropped_output(self, why: str) -> None:
+        """Warns once for each handler, if it has returned a value."""
+        message = self.message
+        name = message.kind if isinstance(message, Job) else message.subscription
+        if self.output is not None and name not in HANDLERS_WARNED_OF:
+            HANDLERS_WARNED_OF.add(name)
+            log.warning("the value that the handler of `%s` returns is dropped: %s", name, why)
 
     def output_json(self, codec: Codec) -> str:
         """Returns the output, or a note on why it is not stored: the work must not be repeated."""

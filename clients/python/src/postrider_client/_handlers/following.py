@@ -12,6 +12,7 @@ from .._base.errors import (
     InvalidError,
     JobFailedError,
     JobNotFoundError,
+    OutputLostError,
     PostriderError,
     SchemaError,
     WaitTimeoutError,
@@ -21,12 +22,15 @@ from .._base.fleet import MAIN, Database
 from .._steps import requests
 from .._steps.channel import Reply
 from .._steps.job_log import Level
+from .._values.models import Parser
+from .._values.outputs import read_output
 
 JOB_ID_MAX = 2**63 - 1
 ENTRY_NUMBER_MAX = 2**31 - 1
 
 ERROR_BY_CODE: dict[str, type[PostriderError]] = {
     "not_found": JobNotFoundError,
+    "output_lost": OutputLostError,
     "invalid": InvalidError,
     "schema": SchemaError,
 }
@@ -102,15 +106,17 @@ class FollowedJob:
             raise invalid("after", f"must be 0 or the `number` of an entry, got {after!r}")
         return f'{{"type":"read_log",{self._fields},"after":{int(after)}}}'
 
-    def output(self, reply: Reply) -> Any:
+    def output(self, reply: Reply, parse: Parser) -> Any:
         self._check(reply, "has not ended")
         state, error = reply["state"], reply["error"]
         if state != "completed":
             # The other lines of an error are its stack.
-            reason = ": " + error.partition("\n")[0] if error else ""
-            message = f"{self._name} was {state}{reason}"
+            summary = (error or "").partition("\n")[0]
+            # A cancelled job keeps the error of an earlier attempt, which is not the cause.
+            detail = f" (last error: {summary})" if state == "cancelled" else f": {summary}"
+            message = f"{self._name} was {state}{detail if summary else ''}"
             raise JobFailedError(message, job_id=self._id, state=state, error=error)
-        return reply["output"]
+        return read_output(parse, reply["output"], self._name)
 
     def entries(self, reply: Reply) -> list[LogEntry]:
         self._check(reply, "has logged nothing new")

@@ -86,6 +86,7 @@ class JobKind(Kind[T, R]):
         Raises:
             JobFailedError: The job was discarded or cancelled. A failed attempt with retries left
                 does not end the wait.
+            OutputLostError: The job has completed, but its output was not stored or is erased.
             WaitTimeoutError: The job has not ended within `timeout`. It goes on.
             JobNotFoundError: No committed job has this id, kind and tenant.
             InvalidError: An argument is invalid, or the output does not fit the return type.
@@ -95,7 +96,7 @@ class JobKind(Kind[T, R]):
         job = FollowedJob(self.name, job_id, tenant, timeout, database)
         parse = self._output_parser(PLAIN_OUTPUT)
         reply = self._follower.ask(job.result_request(), job.timeout)
-        return parse(job.output(reply), "output")
+        return job.output(reply, parse)
 
     @overload
     async def result_async(
@@ -130,7 +131,7 @@ class JobKind(Kind[T, R]):
         job = FollowedJob(self.name, job_id, tenant, timeout, database)
         parse = self._output_parser(PLAIN_OUTPUT)
         reply = await self._follower.ask_async(job.result_request(), job.timeout)
-        return parse(job.output(reply), "output")
+        return job.output(reply, parse)
 
     def follow(
         self,

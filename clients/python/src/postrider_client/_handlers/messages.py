@@ -175,7 +175,8 @@ class Message(ChildMethods):
 
         Args:
             connection: A connection or session with an open transaction, in the job's database.
-            output: The job's output, in place of what the handler returns; none by default.
+            output: The job's output; none by default. Another value that the handler returns
+                afterwards comes too late, and is dropped with a warning.
 
         Raises:
             StaleError: The job has gone to another worker (`PR005`). The transaction cannot commit.

@@ -23,7 +23,7 @@ from .._base.errors import RejectedError, invalid
 from .._base.fleet import database_behind
 from .._base.outcomes import STOPS, Snooze
 from .._base.threads import Threads
-from .._handlers.call import Call, Handler, Hook, Hooks, log, log_by_default
+from .._handlers.call import BATCH_HAS_NO_OUTPUT, Call, Handler, Hook, Hooks, log, log_by_default
 from .._handlers.loop import Watch, Watched
 from .._handlers.messages import Batch, Delivery, Job, check_batch, to_delivery, to_job
 from .._handlers.monitoring import flush
@@ -128,7 +128,8 @@ class Worker:
             `float`, or a `Decimal` if a `float` would lose digits.
         stuck_after: How long after its timeout a handler may keep its job; 10 minutes by default.
             The job is then retried, although the handler still runs.
-        store_outputs: Whether to store what a handler returns as the job's output.
+        store_outputs: Whether to store what a handler returns as the job's output. By default it
+            is dropped with a warning; False drops it without one.
         name: The worker's name in the panel; host and process id by default.
 
     Raises:
@@ -145,7 +146,7 @@ class Worker:
         grace: Duration = 20,
         parse_float: Callable[[str], object] = exact_float,
         stuck_after: Duration = 600,
-        store_outputs: bool = False,
+        store_outputs: bool | None = None,
         name: str | None = None,
     ) -> None:
         url = url or os.environ.get("POSTRIDER_URL") or "http://127.0.0.1:8340"
@@ -531,10 +532,19 @@ class Worker:
         attempt.outcome, output = outcome, None
         if attempt.timer:
             attempt.timer.cancel()
-        is_stored = self._stores_outputs and not source.handler.takes_batch
-        if outcome is DONE and is_stored and attempt.call.output is not None:
-            output = loads(attempt.call.output_json(DEFAULT_CODEC), parse_float=Decimal)
+        if outcome is DONE and attempt.call.output is not None:
+            output = self._output_of(attempt.call)
         self._answers.add(outcome, (attempt, output, partial(self._release, source)))
+
+    def _output_of(self, call: Call) -> Any:
+        """Returns what to store of the value that a handler has returned."""
+        if call.handler.takes_batch:
+            call.warn_of_dropped_output(BATCH_HAS_NO_OUTPUT)
+        elif self._stores_outputs:
+            return loads(call.output_json(DEFAULT_CODEC), parse_float=Decimal)
+        elif self._stores_outputs is None:
+            call.warn_of_dropped_output("set `store_outputs` to True, or to False if that is meant")
+        return None
 
     def _release(self, source: Source, attempt: Attempt) -> None:
         source.held -= 1

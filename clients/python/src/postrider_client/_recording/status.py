@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Generic, Literal, Self, cast
 
 from .._values.models import Parser
+from .._values.outputs import read_output
 
 if TYPE_CHECKING:
     # `typing` supports defaults only from Python 3.13.
@@ -57,12 +58,13 @@ class JobStatus(Generic[R_co]):
         """The output as the return type of the kind's handler, or None while the job has none.
 
         Only a status from `JobKind.status` knows that type. One from a `Recorder` gives plain JSON.
-        Reading this raises `InvalidError` if the output does not fit the type.
+        With a type, reading this raises `InvalidError` if the output does not fit it, and
+        `OutputLostError` if the output could not be stored.
         """
         parser = getattr(self, "_parser", None)
         output = self.output
         if parser and output is not None:
-            output = parser()(output, "output")
+            output = read_output(parser(), output, "the job")
         return cast("R_co | None", output)
 
     def __getstate__(self) -> dict[str, Any]:

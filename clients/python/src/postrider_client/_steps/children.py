@@ -6,6 +6,7 @@ from typing import Any, Generic, TypeVar
 from .._base.errors import StepError
 from .._base.outcomes import ChildFailed
 from .._values.models import Parser
+from .._values.outputs import read_output
 from . import requests
 from .channel import Channel
 from .lease import Lease
@@ -90,8 +91,8 @@ class Children(Generic[R]):
                 # The child has succeeded, whatever the type of its output allows.
                 yield row["output"]
             else:
-                place = f"step `{self._name}`: job {row['job_id']}: output"
-                yield self._parse(row.get("output"), place)
+                child = f"step `{self._name}`: job {row['job_id']}"
+                yield read_output(self._parse, row.get("output"), child, f"{child}: output")
 
 
 def channel_of(lease: Lease) -> Channel:

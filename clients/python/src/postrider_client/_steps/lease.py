@@ -49,6 +49,8 @@ class Lease:
     is_used: bool = False
     completes_itself: bool = False
     """Whether the handler has tried to complete the job. Then only a commit does."""
+    given_output: object = None
+    """What the handler has given to `complete`. To return it too drops nothing."""
     is_cut: bool = False
     """Whether an interruption has stopped a step or wait, so that the job's work is not done."""
     thread: int | None = None
@@ -90,6 +92,7 @@ class Lease:
 
     def completion(self, output: object) -> Call:
         self.completes_itself = True
+        self.given_output = output
         fields = {} if output is None else {"output": storable_output(output, self.codec)}
         return self._call(f"complete({HELD}, input -> 'output')", **fields)
 

@@ -12,7 +12,7 @@ from typing import Any
 from uuid import UUID, uuid4
 
 from .._base.errors import InvalidError, invalid
-from .._base.strict import refuse_if_strict
+from .._base.strict import calling_line, log, refuse_if_strict
 
 Encode = Callable[[Any], object]
 
@@ -205,7 +205,9 @@ def storable_output(output: object, codec: Codec) -> object:
     """Returns a job's output, or a note if it has text that would abort the transaction."""
     text = codec.dumps(output)
     if any(ESCAPE.findall(text)):
-        return {"output_not_stored": "PostgreSQL cannot store NUL or half a surrogate pair"}
+        why = "PostgreSQL cannot store NUL or half a surrogate pair"
+        log.warning("%sthe output for `complete` is not stored: %s", calling_line(), why)
+        return {"output_not_stored": why}
     return Verbatim(text)
 
 

@@ -94,8 +94,12 @@ impl WaitResult {
             }
             Some(state) => {
                 let error = self.error.as_deref().unwrap_or("no reason given");
-                let message =
-                    format!("job {id} was {}: {}", state.as_str(), safe(&error_line(error, 500)));
+                let error = safe(&error_line(error, 500));
+                // A cancelled job keeps the error of an earlier attempt, which is not the cause.
+                let message = match state {
+                    JobState::Cancelled => format!("job {id} was cancelled (last error: {error})"),
+                    _ => format!("job {id} was {}: {error}", state.as_str()),
+                };
                 Err(Failure::operation(message).hint(see))
             }
             None => {

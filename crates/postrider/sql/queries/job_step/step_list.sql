@@ -9,6 +9,8 @@
 select s.name, s.started_at, s.finished_at, s.bytes, s.is_omitted, s.kind,
   s.discard_event_id, nullif(s.cancel_event_id, repeat('0', 32)::uuid) as cancel_event_id,
   s.first_version, s.highest_version, s.differences, s.hold,
+  {unseen_failures(record => s)} as unseen_failures,
+  s.has_dropped_output is true as has_dropped_output,
   coalesce(s.failures, 0) as failures,
   s.is_handled is true as is_handled,
   -- Only a race ends a step before its children.

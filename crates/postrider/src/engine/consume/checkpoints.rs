@@ -242,7 +242,7 @@ impl Checkpoints {
         self.suspension.get_or_init(|| Suspension::Held(Box::new(difference), delay));
     }
 
-    fn about_job(&self, words: &str) -> String {
+    pub(super) fn about_job(&self, words: &str) -> String {
         let id = self.lease.map(|lease| lease.job_id).unwrap_or_default();
         format!("job {id} of `{}` {words}", self.handler)
     }

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 
 use super::checkpoints::{Request, StepHalt, Work};
 use super::steps::{Steps, read};
+use crate::model::awaited::NO_OUTPUT_HINT;
 use crate::model::children::{ChildCounts, ChildResult, NewChildren};
 use crate::model::step_failure::StepFailed;
 use crate::{Error, JobRequest};
@@ -178,6 +179,10 @@ impl<T: DeserializeOwned> Children<T> {
             None if erased => Ok(serde_json::from_str(output.get()).map_err(|_| {
                 let problem = format!("job {job_id} has completed, but its output was erased");
                 StepHalt::retry(name, format!("{problem}; read it as an `Option`"))
+            })?),
+            None if output.get() == "null" => Ok(serde_json::from_str("null").map_err(|_| {
+                let problem = format!("job {job_id} has completed without an output");
+                StepHalt::retry(name, format!("{problem}; {NO_OUTPUT_HINT}"))
             })?),
             None => Ok(read(name, &output)?),
         }))

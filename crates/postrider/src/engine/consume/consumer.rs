@@ -70,6 +70,11 @@ pub(crate) trait Consumer: Send + Sync {
         false
     }
 
+    /// Logs a warning where the author of the handler looks.
+    fn warn(&self, words: &str) {
+        tracing::warn!("{words}");
+    }
+
     /// Returns the error of a job that has no result after a call ended with `exit`.
     fn explain(&self, exit: &CallExit) -> String {
         match exit {

@@ -118,7 +118,8 @@ impl<A> Job<A> {
     /// database, and its role needs the privileges of an `engine` or an `operator`.
     ///
     /// Call this last, then commit and return; the returned outcome no longer matters. No step may
-    /// follow it.
+    /// follow it. An output goes to [`Job::complete_with`]: one that the handler returns afterwards
+    /// is dropped with a warning.
     ///
     /// ```no_run
     /// # async fn example(job: postrider::Job<i64>, client: &mut tokio_postgres::Client)

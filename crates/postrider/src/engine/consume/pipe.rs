@@ -95,6 +95,15 @@ impl Consumer for PipeConsumer {
     fn outlives_its_future(&self) -> bool {
         true
     }
+
+    fn warn(&self, message: &str) {
+        // Workers from before the probes do not know this line either.
+        if self.handler.answers_probes {
+            self.handler.link.send(&ToWorker::Warning { message });
+        } else {
+            tracing::warn!("{message}");
+        }
+    }
 }
 
 impl PipedHandler {
@@ -289,7 +298,10 @@ fn end_of(answer: FromWorker, timeout: Option<&str>) -> AttemptEnd {
     AttemptEnd::Outcome(match (answer.r#type, delay) {
         (MessageType::Done, _) => Outcome::Done(match answer.output {
             Some(output) if output.get().len() > DATA_BYTES_MAX => {
-                not_stored(&format!("it is longer than {DATA_BYTES_MAX} bytes"))
+                let why = format!("it is longer than {DATA_BYTES_MAX} bytes");
+                let job = answer.id.as_ref().map(|id| id.number);
+                tracing::warn!(job, "the output is not stored: {why}");
+                not_stored(&why)
             }
             output => output,
         }),

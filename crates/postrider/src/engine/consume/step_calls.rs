@@ -35,6 +35,7 @@ pub(super) struct StepCalls {
     pub(super) checkpoints: Arc<Checkpoints>,
     /// Is made by the first request.
     line: OnceLock<Line>,
+    has_handler_returned: AtomicBool,
     has_ended: AtomicBool,
     /// The name that each renamed step had at first.
     first_names: Mutex<HashMap<String, String>>,
@@ -91,6 +92,7 @@ impl StepCalls {
         Arc::new(Self {
             checkpoints: Arc::clone(checkpoints),
             line: OnceLock::new(),
+            has_handler_returned: AtomicBool::new(false),
             has_ended: AtomicBool::new(false),
             first_names: Mutex::default(),
         })
@@ -141,6 +143,7 @@ impl StepCalls {
 
     /// Waits for what outlasts the handler, and refuses all later calls.
     pub(super) async fn end(&self) {
+        self.has_handler_returned.store(true, Ordering::Release);
         self.line().ask(Request::End { unawaited: Vec::new(), has_followers: false }, true).await;
         self.has_ended.store(true, Ordering::Release);
     }
@@ -276,6 +279,12 @@ impl OpenCall<'_> {
         has_attempts: bool,
     ) -> Result<StepResult, HandlerError> {
         self.has_failed = !error.is_suspension();
+        if self.has_failed && self.calls.has_handler_returned.load(Ordering::Acquire) {
+            let words = "has a step that failed after its handler had returned";
+            let words = self.calls.checkpoints.about_job(words);
+            tracing::warn!(step = self.name, %error, "{words}; await its task in the handler");
+        }
+
         if !self.has_failed || !has_attempts {
             return Err(error);
         }

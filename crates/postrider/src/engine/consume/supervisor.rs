@@ -41,6 +41,7 @@ use tracing::{Instrument as _, Span};
 
 use super::call::{CallContext, CallExit, CallResult, StopReason};
 use super::consumer::{Consumer, JobInput};
+use super::dropped_output::DroppedOutputs;
 use super::failure::{FailedAttempt, FailureHooks};
 #[cfg(feature = "opentelemetry")]
 use super::handler_span::HandlerSpan;
@@ -152,6 +153,7 @@ pub(super) struct Supervisor {
     mode: CallMode,
     /// Notices a consumer that completes jobs in its own transactions without declaring so.
     undeclared_transactions: UndeclaredTransactions,
+    dropped_outputs: DroppedOutputs,
 }
 
 impl Supervisor {
@@ -161,8 +163,14 @@ impl Supervisor {
         session: SupervisorContext,
         mode: CallMode,
     ) -> Self {
-        let undeclared_transactions = UndeclaredTransactions::default();
-        Self { name: name.into(), consumer, session, mode, undeclared_transactions }
+        Self {
+            name: name.into(),
+            consumer,
+            session,
+            mode,
+            undeclared_transactions: UndeclaredTransactions::default(),
+            dropped_outputs: DroppedOutputs::default(),
+        }
     }
 
     /// Whether claims must split the rows that batched jobs share. That is so if the consumer
@@ -337,6 +345,7 @@ impl Supervisor {
         // A worker in another process hears of a stop only through the call's future.
         let is_guarded_throughout = needs_valid_lease && !self.consumer.outlives_its_future();
 
+        let is_enqueued = matches!(inputs[0].payload, JobPayload::Enqueued(_));
         let context = CallContext::new(Some(self.session.status.clone()));
         let timeout = Timeout::new(jobs[0].result.terms.policy.timeout);
         let work = Arc::clone(&self.consumer).consume(inputs, Arc::clone(&context));
@@ -384,11 +393,28 @@ impl Supervisor {
         if let Some(checkpoints) = context.steps.get().filter(|steps| steps.are_used()) {
             Box::pin(run_end::conclude(checkpoints, &call.exit, &mut jobs[0].result)).await;
         }
+        self.report_dropped_output(&context, &jobs[0].result, is_enqueued).await;
 
         #[cfg(feature = "opentelemetry")]
         handler_span.end(!failures.is_empty());
         for failure in &failures {
             self.session.failure_hooks.call(failure);
+        }
+    }
+
+    async fn report_dropped_output(
+        &self,
+        context: &CallContext,
+        result: &AttemptResult,
+        is_enqueued: bool,
+    ) {
+        let Some(returned) = self.dropped_outputs.suspect(result, is_enqueued) else { return };
+        let Some(run) = context.steps.get() else { return };
+
+        let job_id = result.lease.job_id;
+        let check = self.dropped_outputs.check(&run.store, &self.name, job_id, returned);
+        if let Some(warning) = Box::pin(check).await {
+            self.consumer.warn(&warning);
         }
     }
 

@@ -223,9 +223,19 @@ async fn answer(follower: &Follower, asked: &Asked, is_for_log: bool) -> Result<
     }
 
     Ok(match follower.await_job(job, timeout).await? {
-        Awaited::Done(JobEnd { state, output, last_error }) => {
-            Answer::Finished { state, output, error: last_error }
-        }
+        Awaited::Done(end) => answer_of(job.id, end),
         Awaited::TimedOut => Answer::TimedOut,
     })
+}
+
+/// A note in place of an output is no result, so that no library takes it for the handler's value.
+fn answer_of(job_id: i64, end: JobEnd) -> Answer {
+    match end.why_output_is_lost() {
+        None => Answer::Finished { state: end.state, output: end.output, error: end.last_error },
+        Some(why) => Answer::Failed {
+            code: "output_lost",
+            message: format!("job {job_id} has completed, but its output is lost: {why}"),
+            hint: Some("its work is done, so do not enqueue it again for that work".to_owned()),
+        },
+    }
 }

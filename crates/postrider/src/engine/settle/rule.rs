@@ -45,7 +45,9 @@ pub(super) fn next(result: &AttemptResult, outage: Outage, chance: f64) -> NextS
             retry("the handler's transaction did not commit", None)
         }
         AttemptEnd::Outcome(Outcome::Done(Some(output))) if has_large_exponents(output.get()) => {
-            NextState::Completed(not_stored("the exponents of its numbers make it too long"))
+            let why = "the exponents of its numbers make it too long";
+            tracing::warn!(job = result.lease.job_id, "the output is not stored: {why}");
+            NextState::Completed(not_stored(why))
         }
         AttemptEnd::Outcome(Outcome::Done(output)) => NextState::Completed(output.clone()),
         AttemptEnd::Duplicate => {

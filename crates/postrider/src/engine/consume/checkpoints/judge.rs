@@ -2,6 +2,7 @@
 //! connection however many calls it has open.
 
 mod compare;
+mod oversights;
 mod work;
 
 use std::sync::atomic::Ordering;
@@ -84,7 +85,10 @@ pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller)
             None => Ok(judge.caller.request().await),
         };
         match request {
-            Ok(Some((request, ticket))) => judge.take_request(request, ticket).await,
+            Ok(Some((request, ticket))) => {
+                judge.notice_late_failure(&request).await;
+                judge.take_request(request, ticket).await;
+            }
             Ok(None) => return,
             Err(_turn_is_due) => {}
         }
@@ -165,7 +169,7 @@ impl<C: Caller> Judge<'_, C> {
                 self.end(Ending { ticket, unawaited, has_followers });
             }
             Request::Unawaited { name } => {
-                let admitted = self.obey(self.rules().admit_unawaited(&name));
+                let admitted = self.judge_unawaited(&name).await;
                 self.reply(ticket, Reply::of(admitted.map(|()| Box::default())));
             }
 

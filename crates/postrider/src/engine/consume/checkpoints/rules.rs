@@ -93,20 +93,42 @@ impl Rules<'_> {
 
     /// Judges a failed step at which a handler has not looked before it returned.
     pub(super) fn admit_unawaited(&self, name: &str) -> Verdict {
-        if self.calls.losers.iter().any(|loser| loser == name) {
+        let problem = "has failed, but nothing awaited it";
+        if self.has_lost_race(name) {
             return Ok(None);
+        } else if self.run.is_strict {
+            return Err(StepHalt::Mistake(about(name, problem)));
         }
-        self.refuse_if_strict(name, "has failed, but nothing awaited it")
+
+        let sequel = "With `strict`, this fails the attempt, and the job is retried. Now the job \
+                      completes without the step. Await the step, or set `strict` on the app";
+        Ok(self.warning(name, &format!("{problem}. {sequel}")))
+    }
+
+    /// Whether nobody was to look at the end of a step, because its branch has lost a race.
+    pub(super) fn has_lost_race(&self, name: &str) -> bool {
+        self.calls.losers.iter().any(|loser| loser == name)
+    }
+
+    /// Whether a step of a Rust handler ends after that handler, which therefore cannot see how.
+    /// A piped worker finds such steps itself.
+    pub(super) fn ends_unseen(&self, name: &str) -> bool {
+        let is_late = self.is_in_engine() && self.calls.ending.is_some();
+        let is_running = |call: &Call| matches!(call.stage, Stage::Running { .. });
+        is_late && self.calls.get(name).is_some_and(is_running) && !self.has_lost_race(name)
+    }
+
+    fn is_in_engine(&self) -> bool {
+        matches!(self.run.host, Host::Engine | Host::EngineTransaction)
     }
 
     /// Returns a warning if the job ends without the steps that its handler has left running. They
     /// are waited for, except in the tasks of a Rust handler without `strict`.
     pub(super) fn abandons_steps(&self) -> Option<Option<String>> {
-        let is_in_engine = matches!(self.run.host, Host::Engine | Host::EngineTransaction);
         let running = self.calls.open.iter().find(|call| self.calls.is_working(call))?;
 
         let warning = "outlasts its handler. With `strict`, the job waits for it";
-        (is_in_engine && !self.run.is_strict).then(|| self.warning(&running.name, warning))
+        (self.is_in_engine() && !self.run.is_strict).then(|| self.warning(&running.name, warning))
     }
 
     fn check_handler_runs(&self, call: &Call) -> Verdict {
@@ -220,7 +242,7 @@ impl Rules<'_> {
         Ok(self.warning(name, &format!("{problem}. With `strict`, this fails the attempt")))
     }
 
-    fn warning(&self, name: &str, problem: &str) -> Option<String> {
+    pub(super) fn warning(&self, name: &str, problem: &str) -> Option<String> {
         // A name may differ in each job after its first word, as in `ship:7`.
         let first_word = name.split(|letter: char| !letter.is_alphabetic()).next()?;
         let rule = problem.split('`').next()?;

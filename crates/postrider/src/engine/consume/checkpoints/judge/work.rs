@@ -321,7 +321,10 @@ impl<C: Caller> Judge<'_, C> {
         let stored_name = self.calls.record.stored_name(name);
         let places = self.calls.record.places_of(name);
         let results = self.run.store.children_results(self.run.lease()?, stored_name, from, places);
-        results.await.map_err(|error| StepHalt::of(name, &error))
+        let page = results.await.map_err(|error| StepHalt::of(name, &error))?;
+
+        self.warn_of_erased_output(name, &page);
+        Ok(page)
     }
 
     pub(super) async fn report_progress(&mut self, progress: &RawValue) -> Result<(), StepHalt> {

@@ -82,6 +82,13 @@ class DiscoveryTests {
 	}
 
 	@Test
+	void aListenerWhoseResultIsDroppedIsNamed() {
+		application().withBean(Answering.class).run((context) -> assertThat(context).hasNotFailed());
+
+		assertThat(this.logs.text(Level.WARN)).contains("Answering.on returns is dropped");
+	}
+
+	@Test
 	void aScopedBeanStopsTheStart() {
 		application().withUserConfiguration(Scoped.class)
 			.run((context) -> assertThat(context).getFailure()
@@ -113,6 +120,15 @@ class DiscoveryTests {
 			.run((context) -> await("the application has the backlog", isMeasured::get));
 
 		assertThat(this.logs.text(Level.WARN)).doesNotContain("No subscription receives");
+	}
+
+	static class Answering {
+
+		@PostriderListener(value = "answering", types = "question.*")
+		String on(String question) {
+			return question;
+		}
+
 	}
 
 	@Import({ Clinic.class, Child.class, Factory.class })

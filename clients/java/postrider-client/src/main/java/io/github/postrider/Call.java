@@ -148,7 +148,8 @@ final class Call {
 			error = Failures.unwrap(hidden);
 		}
 
-		if (error == null && output == null && !(attempt instanceof RunningBatch)) {
+		boolean hasNewOutput = output != null && output != lease.givenOutput;
+		if (error == null && !hasNewOutput && !(attempt instanceof RunningBatch)) {
 			// The usual answer is built without a map.
 			return "{\"type\":\"done\",\"id\":" + lease.id
 					+ (lease.completesItself ? ",\"in_transaction\":true}" : "}");

@@ -18,11 +18,18 @@ public final class JobFailedException extends PostriderException {
 
 	/** Creates the exception, for example for a mock in a test. */
 	public JobFailedException(long jobId, JobState state, @Nullable String error) {
-		super(Kind.JOB_FAILED, "job " + jobId + " was " + state.name().toLowerCase(Locale.ROOT)
-				+ ((error != null) ? ": " + error : ""));
+		super(Kind.JOB_FAILED, "job " + jobId + " was " + state.name().toLowerCase(Locale.ROOT) + detail(state, error));
 		this.jobId = jobId;
 		this.state = state;
 		this.error = error;
+	}
+
+	/** A cancelled job keeps the error of an earlier attempt, which is not the cause. */
+	private static String detail(JobState state, @Nullable String error) {
+		if (error == null) {
+			return "";
+		}
+		return (state == JobState.CANCELLED) ? " (last error: " + error + ")" : ": " + error;
 	}
 
 	/** Returns the id of the job, as for {@code postrider jobs show}. */

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Every wait can end with a {@link PostriderException} of these kinds:
  * <ul>
  * <li>{@link PostriderException.Kind#NOT_FOUND NOT_FOUND}: the job has another kind or
- * tenant, or is not committed yet.</li>
+ * tenant, is not committed yet, or is past its retention, purged, erased or moved.</li>
  * <li>{@link PostriderException.Kind#BUSY BUSY}: 10,000 waits are already open.</li>
  * <li>{@link PostriderException.Kind#ENGINE ENGINE}: the program cannot start, the
  * instance was closed, or the waiting thread was interrupted.</li>
@@ -47,7 +47,7 @@ public final class JobHandle {
 	private static final Duration FOLLOW_TIMEOUT = Duration.ofMinutes(5);
 
 	private static final Map<String, Kind> KINDS = Map.of("not_found", Kind.NOT_FOUND, "busy", Kind.BUSY, "invalid",
-			Kind.INVALID, "schema", Kind.SCHEMA);
+			Kind.INVALID, "schema", Kind.SCHEMA, "output_lost", Kind.OUTPUT_LOST);
 
 	private final Postrider postrider;
 
@@ -110,8 +110,9 @@ public final class JobHandle {
 	 * @throws WaitTimeoutException if the job has not ended within the {@link #timeout
 	 * timeout}, by default 30 seconds
 	 * @throws PostriderException of the kind {@link PostriderException.Kind#INVALID
-	 * INVALID} if the output does not fit the class, or of a kind that {@link JobHandle}
-	 * lists
+	 * INVALID} if the output does not fit the class,
+	 * {@link PostriderException.Kind#OUTPUT_LOST OUTPUT_LOST} if it was not stored or is
+	 * erased, or of a kind that {@link JobHandle} lists
 	 */
 	public <T> @Nullable T result(Class<T> output) {
 		return result(TypeRef.of(output));

@@ -42,6 +42,9 @@ final class Lease {
 	/** Whether the handler has tried to complete the job. Then only a commit does. */
 	volatile boolean completesItself;
 
+	/** What the handler has given to its completion. To return it too drops nothing. */
+	volatile @Nullable Object givenOutput;
+
 	/**
 	 * The error of a step with attempts of its own that ends this run, but not the job.
 	 */
@@ -77,6 +80,7 @@ final class Lease {
 		String json = (output != null) ? values.writeOrNote("output", output) : null;
 		completeBy(connection, "select {schema}.complete(?::bigint, ?::bigint, ?::jsonb)", Long.toString(id), token,
 				json);
+		givenOutput = output;
 	}
 
 	void completeAll(Connection connection, List<Long> ids) throws SQLException {

@@ -139,7 +139,8 @@ public interface Message extends Attempt {
 
 	/**
 	 * Like {@link #complete(Connection)}, and stores an output with the job. See
-	 * {@link OutputHandler} for its limits.
+	 * {@link OutputHandler} for its limits. Another value that the handler returns
+	 * afterwards comes too late, and is dropped with a warning.
 	 */
 	void complete(Connection connection, @Nullable Object output) throws SQLException;
 

@@ -111,7 +111,12 @@ public class PostriderException extends RuntimeException {
 		/** The kind of a {@link WaitTimeoutException}. */
 		TIMED_OUT,
 		/** The kind of a {@link JobFailedException}. */
-		JOB_FAILED
+		JOB_FAILED,
+		/**
+		 * The awaited job has completed, but what its handler returned is lost: it was
+		 * too large, could not be written, or has been erased. The job's work is done.
+		 */
+		OUTPUT_LOST
 
 	}
 

@@ -47,6 +47,7 @@ class FollowingTest extends DatabaseTest {
 		worker.jobWithOutput(REPORT, (job) -> switch (job.arguments()) {
 			case "fails" -> throw new DiscardException("no data");
 			case "nothing" -> null;
+			case "large" -> "x".repeat(300_000);
 			default -> new Report(job.arguments(), TOTAL);
 		}).declare();
 	}
@@ -56,6 +57,7 @@ class FollowingTest extends DatabaseTest {
 		declare();
 		JobHandle done = enqueue(REPORT.job("may").tenant("acme").key("monthly"));
 		JobHandle empty = enqueue(REPORT.job("nothing"));
+		JobHandle large = enqueue(REPORT.job("large"));
 		JobHandle failed = enqueue(REPORT.job("fails"));
 		JobHandle cancelled = enqueue(REPORT.job("june"));
 		CompletableFuture<Report> failure = failed.resultAsync(Report.class);
@@ -74,7 +76,9 @@ class FollowingTest extends DatabaseTest {
 		});
 		assertThatThrownBy(() -> cancelled.result(Report.class)).isInstanceOfSatisfying(JobFailedException.class,
 				(error) -> assertThat(error.state()).isEqualTo(JobState.CANCELLED));
+		assertThatThrownBy(() -> cancelled.result(Report.class)).hasMessageContaining("was cancelled (last error: ");
 
+		assertRefused(Kind.OUTPUT_LOST, "is longer than", () -> large.result(Report.class));
 		assertRefused(Kind.INVALID, "output of " + done, () -> done.tenant("acme").result(Integer.class));
 		assertRefused(Kind.NOT_FOUND, Long.toString(done.id()), () -> done.result(Report.class));
 		assertRefused(Kind.NOT_FOUND, "",

@@ -14,12 +14,15 @@ import io.github.postrider.Event;
 import io.github.postrider.Job;
 import io.github.postrider.TypeRef;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -27,6 +30,8 @@ import org.springframework.util.ReflectionUtils;
  * bean's proxy.
  */
 final class HandlerMethod {
+
+	private static final Log logger = LogFactory.getLog(HandlerMethod.class);
 
 	/**
 	 * The methods of a message whose effect would outlast a rollback of the handler's
@@ -87,6 +92,17 @@ final class HandlerMethod {
 
 	boolean isTransactional() {
 		return this.completion != null;
+	}
+
+	/** Of the listeners, only a transactional one for single events stores its result. */
+	void warnOfDroppedResult() {
+		Class<?> result = this.invocable.getReturnType();
+		boolean isStored = isTransactional() && !takesBatches();
+
+		if (result != void.class && result != Void.class && !isStored) {
+			logger.warn("What the listener " + ClassUtils.getQualifiedMethodName(this.invocable)
+					+ " returns is dropped: it is neither stored nor published as an event. Make the method void.");
+		}
 	}
 
 	@Nullable Object handle(Attempt attempt) throws Exception {

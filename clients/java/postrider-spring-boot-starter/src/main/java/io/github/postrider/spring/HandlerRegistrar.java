@@ -115,6 +115,7 @@ final class HandlerRegistrar {
 					"Remove @EventListener, @TransactionalEventListener or @ApplicationModuleListener.");
 		}
 		HandlerMethod handler = handler(source, false);
+		handler.warnOfDroppedResult();
 
 		String name = claimName(source, listener.value(), listener.formerName());
 		String[] types = types(source, listener, handler);

@@ -1,0 +1,59 @@
+-- Notes what a job completes without: a step whose failure its handler has not looked at, or a
+-- value that its handler returned after `complete`.
+--
+-- The notes are in the job's row of `job_step` that has no name, so they move, expire and are
+-- erased with its steps. They have no errors and no values, only names of steps.
+
+-- Notes a step that has failed unseen. The job is leased under `token`, or has completed already.
+create or replace function {schema}.note_unseen_step(job_id bigint, token bigint, step text)
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  steps_max constant integer := 20;
+  job_tenant text := coalesce(
+    (select j.tenant from {schema}.job j where j.id = job_id and j.lease_token = token),
+    (select h.tenant from {schema}.job_completed h where h.id = job_id limit 1));
+begin
+  if job_tenant is null then
+    return;
+  end if;
+
+  insert into {schema}.job_step as s
+      (job_id, name, tenant, started_at, finished_at, check_at, unseen_steps)
+    values (note_unseen_step.job_id, '', job_tenant, now(), now(),
+      {schema}.next_step_check(now()), array[step])
+    on conflict on constraint a_step_is_stored_once do update
+      set unseen_steps = s.unseen_steps || step
+      where s.unseen_steps is null
+        or cardinality(s.unseen_steps) < steps_max and step <> all(s.unseen_steps);
+end
+$$;
+
+-- Returns whether a job has completed with another output than the JSON that its handler has
+-- `returned` afterwards. Only an enqueued job gets a note, because nobody awaits a delivery's output.
+create or replace function {schema}.note_dropped_output(job_id bigint, returned text)
+  returns boolean language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  ended record;
+begin
+  select h.tenant, h.event_seq, h.output into ended from {schema}.job_completed h
+    where h.id = job_id and h.is_output_erased is null limit 1;
+  if not found then
+    return false;
+  elsif ended.output is not null then
+    if ended.output = {schema}.lossy_jsonb(returned) then
+      return false;
+    end if;
+  end if;
+
+  if ended.event_seq is null then
+    insert into {schema}.job_step
+        (job_id, name, tenant, started_at, finished_at, check_at, has_dropped_output)
+      values (note_dropped_output.job_id, '', ended.tenant, now(), now(),
+        {schema}.next_step_check(now()), true)
+      on conflict on constraint a_step_is_stored_once do update set has_dropped_output = true;
+  end if;
+  return true;
+end
+$$;
