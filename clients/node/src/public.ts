@@ -20,6 +20,7 @@ export type { RunOnceOptions, RunOptions, StartOptions } from "./app/run-options
 export type { RunReport } from "./app/run-report.js";
 export {
   BackpressureError,
+  type EndReason,
   EngineError,
   ForgottenError,
   IdTakenError,

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
-import { OutputLostError } from "../src/index.js";
+import { JobFailedError, OutputLostError } from "../src/index.js";
 import { project } from "./project.js";
 import { until } from "./server.js";
 
@@ -60,4 +60,25 @@ test("a value that is lost", async (t) => {
 
     await assert.rejects(flaky.result(id, PATIENT), /was cancelled \(last error: .*no ink/);
   });
+});
+
+test("the status and the error of a job say why it has ended", async (t) => {
+  const { app, db } = await project(t);
+  const late = app.job("late", () => {});
+  await app.start();
+
+  const runAt = new Date("2090-01-01T00:00:00Z");
+  const waiting = await late.enqueue(db, {}, { runAt, expiresAfterMs: 3_600_000 });
+  const status = await late.status(db, waiting.id);
+  assert.deepEqual(
+    [status?.reason, status?.dueAt, status?.expiresAt],
+    [null, runAt, new Date("2090-01-01T01:00:00Z")],
+  );
+
+  const expired = await late.enqueue(db, {}, { expiresAt: new Date("2020-01-01T00:00:00Z") });
+  await assert.rejects(late.result(expired.id, PATIENT), { reason: "expired" });
+  assert.equal((await late.status(db, expired.id))?.reason, "expired");
+
+  const skipped = new JobFailedError("late", 7, "discarded", "no\nstack", "skipped");
+  assert.equal(skipped.message, "job 7 of late was skipped (last error: no)");
 });

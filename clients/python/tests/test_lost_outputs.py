@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import psycopg
@@ -16,6 +17,7 @@ from postrider_client import (
     OutputLostError,
     Worker,
 )
+from postrider_client._handlers.following import describe_end
 from postrider_client.testing import Testing
 from test_worker import enqueue, serving
 
@@ -145,3 +147,27 @@ async def test_a_worker_over_http_warns_once_of_values_unless_it_is_told_to_drop
     async with serving(worker):
         await until(lambda: not server.rows(f"select from job where id in {tuple(jobs)}"))
     assert caplog.text.count("returns is dropped: set `store_outputs`") == warnings
+
+
+def test_the_status_and_the_error_of_a_job_say_why_it_has_ended(app: App, server: Server) -> None:
+    late = app.job("lost.late")(lambda job: None)
+    app.declare(migrate=False)
+    year = datetime(2090, 1, 1, tzinfo=UTC)
+    waiting = late.enqueue(server.db, {}, run_at=year, expires_after=timedelta(hours=1)).id
+    expired = late.enqueue(server.db, {}, expires_at=year.replace(year=2020)).id
+    app.run_once(migrate=False)
+
+    status = late.status(server.db, waiting)
+    assert status and (status.reason, status.due_at) == (None, year)
+    assert status.expires_at == year + timedelta(hours=1)
+
+    status = late.status(server.db, expired)
+    assert status and (status.reason, status.due_at) == ("expired", None)
+    with pytest.raises(JobFailedError) as raised:
+        late.result(expired, timeout=PATIENCE)
+    assert raised.value.reason == "expired"
+
+
+def test_the_error_of_a_skipped_job_is_not_given_as_its_cause() -> None:
+    assert describe_end("discarded", "skipped", "no\nstack") == "skipped (last error: no)"
+    assert describe_end("cancelled", "moved", "moved to eu:7") == "cancelled: moved to eu:7"

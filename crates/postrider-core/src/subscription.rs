@@ -368,6 +368,7 @@ impl Subscription {
     /// |---|---|
     /// | `postrider-discarded-job` | The job's id |
     /// | `postrider-discarded-from` | Its subscription or kind |
+    /// | `postrider-reason` | Its [`EndReason`](crate::EndReason), such as `failed` or `expired` |
     /// | `postrider-error` | The first line of its error, up to 500 characters |
     /// | `postrider-finished-steps` | A JSON array with the names of its finished steps |
     ///
@@ -387,8 +388,8 @@ impl Subscription {
     /// Records an event of this type when a delivery is cancelled. By default none is recorded.
     ///
     /// The event has the job's payload, and the headers `postrider-cancelled-job` (the job's id),
-    /// `postrider-cancelled-from` (its subscription or kind) and `postrider-finished-steps` (a JSON
-    /// array of names).
+    /// `postrider-cancelled-from` (its subscription or kind), `postrider-reason` and
+    /// `postrider-finished-steps` (a JSON array of names).
     ///
     /// The value is kept inside the field `globs`, so assigning that field replaces it too.
     #[must_use]

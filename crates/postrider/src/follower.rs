@@ -75,7 +75,8 @@ impl Follower {
     /// transaction that enqueued the job first.
     ///
     /// A job that was discarded or cancelled is [`Awaited::Done`] too, so check its
-    /// [`JobEnd::state`]. A timeout does not stop the job.
+    /// [`JobEnd::state`]. [Its status](crate::Recorder::job_status) has the reason. A timeout does
+    /// not stop the job.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] if there is no such job; [`ErrorKind::Busy`] if 10,000 callers are
@@ -85,12 +86,20 @@ impl Follower {
         job: JobRef<'_>,
         timeout: Duration,
     ) -> Result<Awaited<JobEnd>, Error> {
-        Ok(match self.ask(job, None, timeout).await? {
-            Some(News { state, output, error, .. }) => {
-                Awaited::Done(JobEnd { state, output, last_error: error })
-            }
-            None => Awaited::TimedOut,
-        })
+        let ended = self.await_end(job, timeout).await?;
+        Ok(ended.map_or(Awaited::TimedOut, |(end, _)| Awaited::Done(end)))
+    }
+
+    /// Waits like [`Follower::await_job`], and also returns the name of the job's reason.
+    pub(crate) async fn await_end(
+        &self,
+        job: JobRef<'_>,
+        timeout: Duration,
+    ) -> Result<Option<(JobEnd, Option<String>)>, Error> {
+        let news = self.ask(job, None, timeout).await?;
+        Ok(news.map(|News { state, output, error, reason, .. }| {
+            (JobEnd { state, output, last_error: error }, reason)
+        }))
     }
 
     /// Waits up to `timeout` until a job's log has entries after the number `after`, or the job has

@@ -110,8 +110,8 @@ export interface Policy {
    * a name. Subscribe to it to compensate for the job. By default no event is recorded.
    *
    * The event commits with the discard, and has the job's tenant, key and payload. Its headers are
-   * `postrider-discarded-job`, `postrider-discarded-from`, `postrider-error` and
-   * `postrider-finished-steps`.
+   * `postrider-discarded-job`, `postrider-discarded-from`, `postrider-reason`, `postrider-error`
+   * and `postrider-finished-steps`.
    */
   discardEvent?: string | { name: string };
 
@@ -121,7 +121,8 @@ export interface Policy {
    * event is recorded.
    *
    * The event has the job's tenant, key and payload. Its headers are `postrider-cancelled-job`,
-   * `postrider-cancelled-from` and `postrider-finished-steps`, which is a JSON array of step names.
+   * `postrider-cancelled-from`, `postrider-reason` and `postrider-finished-steps`, which is a JSON
+   * array of step names.
    */
   cancelEvent?: string | { name: string };
 

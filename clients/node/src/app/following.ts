@@ -45,6 +45,7 @@ interface Finished {
   state: "completed" | "discarded" | "cancelled";
   output: unknown;
   error: string | null;
+  reason?: JobFailedError["reason"];
 }
 
 interface Entries {
@@ -71,7 +72,7 @@ export class FollowingOf implements Following {
     if (!reply) throw timedOut(`job ${id} of ${kind} has not ended within ${timeoutMs} ms`);
 
     if (reply.state === "completed") return reply.output;
-    throw new JobFailedError(kind, id, reply.state, reply.error);
+    throw new JobFailedError(kind, id, reply.state, reply.error, reply.reason);
   }
 
   /** Not a generator itself, so that a mistake throws before a response has begun. */

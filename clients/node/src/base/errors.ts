@@ -203,6 +203,40 @@ export class OutputLostError extends PostriderError {
 }
 
 /**
+ * Why an attempt or a job ended without completing. The first four are failures; the others are
+ * ends that somebody has asked for. Later releases may add reasons.
+ * @category Following jobs
+ */
+export type EndReason =
+  | "failed"
+  | "timed_out"
+  | "crashed"
+  | "unreachable"
+  | "snoozed"
+  | "suspended"
+  | "held"
+  | "stopped"
+  | "cancelled"
+  | "expired"
+  | "skipped"
+  | "replaced"
+  | "obsolete"
+  | "disabled"
+  | "deleted"
+  | "moved"
+  | "erased";
+
+/** Says how a job has ended, and gives its error as the cause only if it is that. */
+function describeEnd(state: string, reason: EndReason | null, error: string | null): string {
+  const end = reason === "skipped" ? reason : state;
+  const [summary] = (error ?? "").split("\n");
+  if (!summary) return end;
+
+  const isCause = end === "discarded" || ["replaced", "obsolete", "moved"].includes(reason ?? "");
+  return isCause ? `${end}: ${summary}` : `${end} (last error: ${summary})`;
+}
+
+/**
  * {@link JobKind.result} has no output to return, because the job was discarded or cancelled.
  * @category Errors
  */
@@ -218,13 +252,19 @@ export class JobFailedError extends PostriderError {
   /** The job's last error, as its history shows it, or null if it has none. */
   readonly error: string | null;
 
-  /** Creates an error, for example for a test that stands in for `result`. */
-  constructor(kind: string, jobId: number, state: JobFailedError["state"], error: string | null) {
-    const [summary] = (error ?? "").split("\n");
-    // A cancelled job keeps the error of an earlier attempt, which is not the cause.
-    const detail = state === "cancelled" ? ` (last error: ${summary})` : `: ${summary}`;
+  /** Why the job has ended, such as `failed` or `expired`. */
+  readonly reason: EndReason | null;
 
-    super(`job ${jobId} of ${kind} was ${state}${summary && detail}`);
+  /** Creates an error, for example for a test that stands in for `result`. */
+  constructor(
+    kind: string,
+    jobId: number,
+    state: JobFailedError["state"],
+    error: string | null,
+    reason: EndReason | null = null,
+  ) {
+    super(`job ${jobId} of ${kind} was ${describeEnd(state, reason, error)}`);
+    this.reason = reason;
     this.jobId = jobId;
     this.state = state;
     this.error = error;

@@ -2,7 +2,7 @@
 
 import { isDate, isUint8Array } from "node:util/types";
 import { milliseconds } from "../base/duration.js";
-import { invalid, rejectUnknown } from "../base/errors.js";
+import { type EndReason, invalid, rejectUnknown } from "../base/errors.js";
 import { Rules } from "../base/strict.js";
 import { written } from "../values/json.js";
 import { quote, run, runExact, type Transaction } from "./drivers.js";
@@ -299,6 +299,34 @@ export interface JobStatus<Output = unknown> {
 
   /** The job's last error. It is null if there was none, or if the job has completed. */
   error: string | null;
+
+  /**
+   * Why the job was discarded or cancelled, or while it is pending how its last attempt ended. Like
+   * `dueAt` and `expiresAt`, it is not enumerable, so a spread and `JSON.stringify` leave it out.
+   */
+  readonly reason?: EndReason | null;
+
+  /** When a pending job is due, or null. For a job that waits, this is the wait's timeout. */
+  readonly dueAt?: Date | null;
+
+  /** When the job is discarded unless it has started, or null. */
+  readonly expiresAt?: Date | null;
+}
+
+/** A row of the SQL function `job_details`. */
+interface JobDetailsRow extends JobStatus {
+  due_at: string | null;
+  expires_at: string | null;
+}
+
+function toJobStatus({ reason, due_at, expires_at, ...status }: JobDetailsRow): JobStatus {
+  const time = (text: string | null) => (text === null ? null : new Date(text));
+
+  return Object.defineProperties(status, {
+    reason: { value: reason },
+    dueAt: { value: time(due_at) },
+    expiresAt: { value: time(expires_at) },
+  });
 }
 
 /**
@@ -538,9 +566,12 @@ export class Recorder {
    * @param tx - A connection, pool or transaction to read through.
    */
   async jobStatus(tx: Transaction, id: number, scope?: JobScope): Promise<JobStatus | null> {
-    const row = `select state, attempt, progress, waits_in as "waitsIn", output, error
-      from ${this.#schema}.job_status(${JOB})`;
-    return runExact(tx, `select to_json(s) from (${row}) s`, { ...scope, id });
+    const row = `select state, attempt, progress, waits_in as "waitsIn", output, error, reason,
+      due_at, expires_at from ${this.#schema}.job_details(${JOB})`;
+    const query = `select to_json(s) from (${row}) s`;
+
+    const found: JobDetailsRow | null = await runExact(tx, query, { ...scope, id });
+    return found && toJobStatus(found);
   }
 
   /**

@@ -91,6 +91,7 @@ struct Answer {
     state: Option<JobState>,
     output: Option<Box<RawValue>>,
     error: Option<String>,
+    reason: Option<String>,
     entries: Option<Vec<LogEntry>>,
 }
 
@@ -100,6 +101,8 @@ pub(super) struct News {
     pub(super) state: JobState,
     pub(super) output: Option<Box<RawValue>>,
     pub(super) error: Option<String>,
+    /// The name of an [`crate::EndReason`], or of one that a later release has added.
+    pub(super) reason: Option<String>,
     pub(super) entries: Vec<LogEntry>,
 }
 
@@ -232,10 +235,10 @@ impl Checker {
 
     /// Replies to the waiters of some answers, which are in the order of their places.
     fn reply(&mut self, answers: Vec<Answer>) {
-        for Answer { place, state, output, error, entries } in answers.into_iter().rev() {
+        for Answer { place, state, output, error, reason, entries } in answers.into_iter().rev() {
             let Waiter { question, reply, .. } = self.waiters.remove(place);
             let entries = entries.unwrap_or_default();
-            let news = state.map(|state| News { state, output, error, entries });
+            let news = state.map(|state| News { state, output, error, reason, entries });
             drop(reply.send(news.map(Some).ok_or_else(|| question.not_found(self.reach))));
         }
     }

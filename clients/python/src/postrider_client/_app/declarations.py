@@ -111,16 +111,17 @@ class Policy(TypedDict, total=False):
 
     Subscribe to it to compensate for work that has failed for good. The event commits with the
     discard, and has the job's tenant, key and payload. Its headers are `postrider-discarded-job`
-    with the job's id, `postrider-discarded-from` with the kind or subscription, `postrider-error`
-    with the error's first line, and `postrider-finished-steps` with a JSON array of step names.
+    with the job's id, `postrider-discarded-from` with the kind or subscription, `postrider-reason`
+    with `JobStatus.reason`, `postrider-error` with the error's first line, and
+    `postrider-finished-steps` with a JSON array of step names.
     """
     cancel_event: EventType[Any] | str
     """The type of an event to record when a job is cancelled; none by default.
 
     A cancelled job does not run again, so undo its steps in a subscriber of this type. The event
     has the job's tenant, key and payload. Its headers are `postrider-cancelled-job` with the job's
-    id, `postrider-cancelled-from` with the kind or subscription, and `postrider-finished-steps`
-    with a JSON array of step names.
+    id, `postrider-cancelled-from` with the kind or subscription, `postrider-reason`, and
+    `postrider-finished-steps` with a JSON array of step names.
     """
     version: int
     """The version of this declaration; 1 by default. A lower one never overwrites a higher one.

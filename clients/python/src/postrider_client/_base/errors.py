@@ -5,6 +5,26 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, Literal, cast
 
+EndReason = Literal[
+    "failed",
+    "timed_out",
+    "crashed",
+    "unreachable",
+    "snoozed",
+    "suspended",
+    "held",
+    "stopped",
+    "cancelled",
+    "expired",
+    "skipped",
+    "replaced",
+    "obsolete",
+    "disabled",
+    "deleted",
+    "moved",
+    "erased",
+]
+
 
 class PostriderError(Exception):
     """The base class of Postrider's errors. Its text is the message, followed by the hint.
@@ -180,6 +200,7 @@ class JobFailedError(PostriderError):
         job_id: int = 0,
         state: Literal["discarded", "cancelled"] = "discarded",
         error: str | None = None,
+        reason: EndReason | None = None,
     ) -> None:
         super().__init__(message)
         self.job_id = job_id
@@ -188,6 +209,8 @@ class JobFailedError(PostriderError):
         """How the job ended: `discarded` or `cancelled`."""
         self.error = error
         """The stored text of the job's last error, with its stack, or None if it has none."""
+        self.reason = reason
+        """Why the job ended, such as `failed` or `expired`; see `JobStatus.reason`."""
 
 
 class WaitTimeoutError(PostriderError, TimeoutError):

@@ -110,12 +110,9 @@ class FollowedJob:
         self._check(reply, "has not ended")
         state, error = reply["state"], reply["error"]
         if state != "completed":
-            # The other lines of an error are its stack.
-            summary = (error or "").partition("\n")[0]
-            # A cancelled job keeps the error of an earlier attempt, which is not the cause.
-            detail = f" (last error: {summary})" if state == "cancelled" else f": {summary}"
-            message = f"{self._name} was {state}{detail if summary else ''}"
-            raise JobFailedError(message, job_id=self._id, state=state, error=error)
+            reason = reply.get("reason")
+            message = f"{self._name} was {describe_end(state, reason, error)}"
+            raise JobFailedError(message, job_id=self._id, state=state, error=error, reason=reason)
         return read_output(parse, reply["output"], self._name)
 
     def entries(self, reply: Reply) -> list[LogEntry]:
@@ -131,6 +128,18 @@ class FollowedJob:
             error = ERROR_BY_CODE.get(reply["code"], EngineError)
             hint = reply["hint"] or (SCHEMA_HINT if error is SchemaError else None)
             raise error(reply["message"], code=reply["code"], hint=hint)
+
+
+def describe_end(state: str, reason: str | None, error: str | None) -> str:
+    """Says how a job has ended, and gives its error as the cause only if it is that."""
+    end = "skipped" if reason == "skipped" else state
+    # The other lines of an error are its stack.
+    summary = (error or "").partition("\n")[0]
+    if not summary:
+        return end
+
+    is_cause = end == "discarded" or reason in ("replaced", "obsolete", "moved")
+    return f"{end}: {summary}" if is_cause else f"{end} (last error: {summary})"
 
 
 def is_number_up_to(highest: int, value: object) -> bool:

@@ -284,7 +284,10 @@ def status(model: type[Status], rows: list[str]) -> Status | None:
     if not rows:
         return None
     row = loads(rows[0])
-    return model(**{each.name: row[each.name] for each in dataclasses.fields(model)})
+    found = model(**{each.name: row.pop(each.name) for each in dataclasses.fields(model)})
+    if model is JobStatus:
+        object.__setattr__(found, "_details", row)
+    return found
 
 
 class BaseRecorder:
@@ -308,7 +311,7 @@ class BaseRecorder:
         return Call(f"{self._schema}.lock_key(input ->> 0, input ->> 1)", [key, tenant])
 
     def _job_status(self, job_id: int, tenant: str, kind: str | None) -> Call:
-        return self._rows(f"job_status({ID_TENANT_KIND})", [job_id, tenant, kind])
+        return self._rows(f"job_details({ID_TENANT_KIND})", [job_id, tenant, kind])
 
     def _cancel_job(self, job_id: int, tenant: str, kind: str | None) -> Call:
         return Call(f"{self._schema}.cancel_job({ID_TENANT_KIND})", [job_id, tenant, kind])

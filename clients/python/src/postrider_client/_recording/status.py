@@ -2,8 +2,10 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, Literal, Self, cast
 
+from .._base.errors import EndReason
 from .._values.models import Parser
 from .._values.outputs import read_output
 
@@ -26,8 +28,8 @@ GroupCancellation = Literal["cancelled", "already_finished", "not_found"]
 class JobStatus(Generic[R_co]):
     """The state of an enqueued job, as `JobKind.status` and `Recorder.job_status` return it."""
 
-    # The parser has a slot, so that it is no part of `vars`, `asdict` or a pickle.
-    __slots__ = ("__dict__", "__weakref__", "_parser")
+    # These have slots, so that they are no part of `vars`, `asdict`, a comparison or a pickle.
+    __slots__ = ("__dict__", "__weakref__", "_details", "_parser")
 
     state: JobState
     """Where the job stands.
@@ -66,6 +68,34 @@ class JobStatus(Generic[R_co]):
         if parser and output is not None:
             output = read_output(parser(), output, "the job")
         return cast("R_co | None", output)
+
+    @property
+    def reason(self) -> EndReason | None:
+        """Why the job was discarded or cancelled, or how the last attempt of a pending one ended.
+
+        The failures are `failed`, `timed_out`, `crashed` and `unreachable`. Others, such as
+        `expired`, `skipped` or `replaced`, are ends that somebody has asked for. Later releases may
+        add reasons. Like `due_at` and `expires_at`, this is left out of `asdict` and of a pickle.
+        """
+        return cast("EndReason | None", self._detail("reason"))
+
+    @property
+    def due_at(self) -> datetime | None:
+        """When a pending job is due, or None. For a job that waits, this is the wait's timeout."""
+        return self._time("due_at")
+
+    @property
+    def expires_at(self) -> datetime | None:
+        """When the job is discarded unless it has started, or None."""
+        return self._time("expires_at")
+
+    def _detail(self, name: str) -> str | None:
+        details: dict[str, str | None] = getattr(self, "_details", {})
+        return details.get(name)
+
+    def _time(self, name: str) -> datetime | None:
+        text = self._detail(name)
+        return None if text is None else datetime.fromisoformat(text)
 
     def __getstate__(self) -> dict[str, Any]:
         return vars(self)

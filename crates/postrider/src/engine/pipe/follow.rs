@@ -59,10 +59,19 @@ struct Reply {
 #[derive(Serialize)]
 #[serde(tag = "result", rename_all = "snake_case")]
 enum Answer {
-    Finished { state: JobState, output: Option<Box<RawValue>>, error: Option<String> },
+    Finished {
+        state: JobState,
+        output: Option<Box<RawValue>>,
+        error: Option<String>,
+        reason: Option<String>,
+    },
     Entries(LogPage),
     TimedOut,
-    Failed { code: &'static str, message: String, hint: Option<String> },
+    Failed {
+        code: &'static str,
+        message: String,
+        hint: Option<String>,
+    },
 }
 
 impl From<Error> for Answer {
@@ -222,16 +231,16 @@ async fn answer(follower: &Follower, asked: &Asked, is_for_log: bool) -> Result<
         });
     }
 
-    Ok(match follower.await_job(job, timeout).await? {
-        Awaited::Done(end) => answer_of(job.id, end),
-        Awaited::TimedOut => Answer::TimedOut,
-    })
+    let ended = follower.await_end(job, timeout).await?;
+    Ok(ended.map_or(Answer::TimedOut, |(end, reason)| answer_of(job.id, end, reason)))
 }
 
 /// A note in place of an output is no result, so that no library takes it for the handler's value.
-fn answer_of(job_id: i64, end: JobEnd) -> Answer {
+fn answer_of(job_id: i64, end: JobEnd, reason: Option<String>) -> Answer {
     match end.why_output_is_lost() {
-        None => Answer::Finished { state: end.state, output: end.output, error: end.last_error },
+        None => {
+            Answer::Finished { state: end.state, output: end.output, error: end.last_error, reason }
+        }
         Some(why) => Answer::Failed {
             code: "output_lost",
             message: format!("job {job_id} has completed, but its output is lost: {why}"),

@@ -16,20 +16,40 @@ public final class JobFailedException extends PostriderException {
 
 	private final @Nullable String error;
 
-	/** Creates the exception, for example for a mock in a test. */
+	private final @Nullable EndReason reason;
+
+	/** Creates the exception without a reason, for example for a mock in a test. */
 	public JobFailedException(long jobId, JobState state, @Nullable String error) {
-		super(Kind.JOB_FAILED, "job " + jobId + " was " + state.name().toLowerCase(Locale.ROOT) + detail(state, error));
+		this(jobId, state, error, null);
+	}
+
+	/** Creates the exception, for example for a mock in a test. */
+	public JobFailedException(long jobId, JobState state, @Nullable String error, @Nullable EndReason reason) {
+		super(Kind.JOB_FAILED, "job " + jobId + " was " + describeEnd(state, reason, error));
 		this.jobId = jobId;
 		this.state = state;
 		this.error = error;
+		this.reason = reason;
 	}
 
-	/** A cancelled job keeps the error of an earlier attempt, which is not the cause. */
-	private static String detail(JobState state, @Nullable String error) {
+	/** Says how a job has ended, and gives its error as the cause only if it is that. */
+	private static String describeEnd(JobState state, @Nullable EndReason reason, @Nullable String error) {
+		boolean isSkipped = reason == EndReason.SKIPPED;
+		String end = isSkipped ? "skipped" : state.name().toLowerCase(Locale.ROOT);
 		if (error == null) {
-			return "";
+			return end;
 		}
-		return (state == JobState.CANCELLED) ? " (last error: " + error + ")" : ": " + error;
+
+		boolean hasOwnWords = reason == EndReason.REPLACED || reason == EndReason.OBSOLETE || reason == EndReason.MOVED;
+		boolean isCause = hasOwnWords || (state != JobState.CANCELLED && !isSkipped);
+		return isCause ? end + ": " + error : end + " (last error: " + error + ")";
+	}
+
+	/**
+	 * Returns why the job has ended, or null if this release does not know the reason.
+	 */
+	public @Nullable EndReason reason() {
+		return reason;
 	}
 
 	/** Returns the id of the job, as for {@code postrider jobs show}. */

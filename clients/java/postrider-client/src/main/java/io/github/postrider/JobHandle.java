@@ -215,7 +215,8 @@ public final class JobHandle {
 
 		JobState state = reply.constant("state", JobState.class);
 		if (state != JobState.COMPLETED) {
-			throw new JobFailedException(id, state, reply.textOrNull("error"));
+			EndReason reason = EndReason.named(reply.textOrNull("reason"));
+			throw new JobFailedException(id, state, reply.textOrNull("error"), reason);
 		}
 		return postrider.values.read("output of " + this, reply.json("output"), output);
 	}

@@ -174,8 +174,8 @@ public final class Policy {
 	 * Records an event of this type in the transaction that discards a job, so that a
 	 * subscriber can compensate. By default there is none. The event has the job's
 	 * tenant, key and payload. Its headers are {@code postrider-discarded-job},
-	 * {@code postrider-discarded-from}, {@code postrider-error} and
-	 * {@code postrider-finished-steps}.
+	 * {@code postrider-discarded-from}, {@code postrider-reason}, {@code postrider-error}
+	 * and {@code postrider-finished-steps}.
 	 */
 	public Policy discardEvent(String type) {
 		return withDeclaration("discard_event", type);
@@ -185,8 +185,8 @@ public final class Policy {
 	 * Records an event of this type when a cancelled job has ended, so that a subscriber
 	 * can undo its steps. By default there is none. The event has the job's tenant, key
 	 * and payload. Its headers are {@code postrider-cancelled-job},
-	 * {@code postrider-cancelled-from} and {@code postrider-finished-steps}, a JSON array
-	 * of names.
+	 * {@code postrider-cancelled-from}, {@code postrider-reason} and
+	 * {@code postrider-finished-steps}, a JSON array of names.
 	 */
 	public Policy cancelEvent(String type) {
 		return withDeclaration("cancel_event", type);

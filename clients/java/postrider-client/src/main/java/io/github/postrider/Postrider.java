@@ -244,16 +244,29 @@ public final class Postrider {
 	 */
 	public @Nullable JobStatus jobStatus(Connection connection, JobKind<?> kind, long id, String tenant)
 			throws SQLException {
-		String statement = "select to_json(s) from {schema}.job_status(?::bigint, ?, ?) s";
+		JobDetails details = jobDetails(connection, kind, id, tenant);
+		return (details != null) ? details.status() : null;
+	}
+
+	/**
+	 * Returns the same as {@link #jobStatus jobStatus}, with the job's due time, its
+	 * deadline, and the reason of its end.
+	 * @param tenant the job's tenant, or {@code ""} if it has none
+	 */
+	public @Nullable JobDetails jobDetails(Connection connection, JobKind<?> kind, long id, String tenant)
+			throws SQLException {
+		String statement = "select to_json(s) from {schema}.job_details(?::bigint, ?, ?) s";
 		String found = sql.query(connection, statement, Long.toString(id), tenant, kind.name());
 		if (found == null) {
 			return null;
 		}
 
 		JsonFields row = new JsonFields(found);
-		return new JobStatus(row.constant("state", JobState.class), (int) row.number("attempt"),
+		JobStatus status = new JobStatus(row.constant("state", JobState.class), (int) row.number("attempt"),
 				values.read("progress", row.json("progress"), Values.ANY), row.textOrNull("waits_in"),
 				values.read("output", row.json("output"), Values.ANY), row.textOrNull("error"));
+		return new JobDetails(status, EndReason.named(row.textOrNull("reason")), row.timeOrNull("due_at"),
+				row.timeOrNull("expires_at"));
 	}
 
 	/**

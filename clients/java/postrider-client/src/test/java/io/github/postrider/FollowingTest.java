@@ -2,6 +2,7 @@ package io.github.postrider;
 
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -53,6 +54,20 @@ class FollowingTest extends DatabaseTest {
 	}
 
 	@Test
+	void theDetailsOfAJobHaveItsTimesAndWhyItHasEnded() throws Exception {
+		declare();
+		Instant due = Instant.parse("2090-01-01T00:00:00Z");
+		long id = enqueue(REPORT.job("may").runAt(due).expiresAfter(HOUR)).id();
+		JobStatus pending = web.jobStatus(db, REPORT, id, "");
+		assertThat(web.jobDetails(db, REPORT, id, "")).isEqualTo(new JobDetails(pending, null, due, due.plus(HOUR)));
+
+		web.cancelJob(db, REPORT, id, "");
+		assertThat(web.jobDetails(db, REPORT, id, "").reason()).isEqualTo(EndReason.CANCELLED);
+		assertThat(new JobFailedException(7, JobState.DISCARDED, "no", EndReason.SKIPPED))
+			.hasMessage("job 7 was skipped (last error: no)");
+	}
+
+	@Test
 	void eachEndOfAJobReachesItsWaiter() throws Exception {
 		declare();
 		JobHandle done = enqueue(REPORT.job("may").tenant("acme").key("monthly"));
@@ -73,6 +88,7 @@ class FollowingTest extends DatabaseTest {
 		assertThatThrownBy(failure::join).cause().isInstanceOfSatisfying(JobFailedException.class, (error) -> {
 			assertThat(error.state()).isEqualTo(JobState.DISCARDED);
 			assertThat(error.error()).contains("no data");
+			assertThat(error.reason()).isEqualTo(EndReason.FAILED);
 		});
 		assertThatThrownBy(() -> cancelled.result(Report.class)).isInstanceOfSatisfying(JobFailedException.class,
 				(error) -> assertThat(error.state()).isEqualTo(JobState.CANCELLED));
