@@ -336,7 +336,7 @@ CREATE TABLE job (
   behind_job_id bigint,
   start_by timestamptz,
   key_lanes bigint[],
-  end_reason end_reason,
+  ended_because end_reason,
   CONSTRAINT job_pkey PRIMARY KEY (id),
   CONSTRAINT a_job_fits_its_state CHECK ( CASE WHEN lease_token IS NULL THEN state = 'pending'::job_state AND attempt >= 0 AND started_at IS NULL AND cancel_requested_at IS NULL ELSE state = 'running'::job_state AND attempt >= 1 AND started_at IS NOT NULL END) NOT VALID
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
@@ -374,7 +374,8 @@ CREATE TABLE job_history (
   batch job_batch,
   idempotency_key uuid,
   headers jsonb,
-  end_reason end_reason,
+  ended_because end_reason,
+  is_output_erased boolean,
   CONSTRAINT a_finished_job_is_one PRIMARY KEY (id, state, finished_at)
 ) PARTITION BY LIST (state);
 CREATE INDEX job_history_of_endpoint ON ONLY job_history (key, event_seq) WHERE key IS NOT NULL AND event_seq IS NOT NULL;
@@ -390,7 +391,7 @@ CREATE TABLE job_attempt (
   outcome text NOT NULL,
   error text,
   report jsonb,
-  end_reason end_reason,
+  ended_because end_reason,
   CONSTRAINT a_failed_attempt_has_an_error CHECK ((outcome <> ALL (ARRAY['retry'::text, 'discarded'::text, 'lost'::text])) OR error IS NOT NULL),
   CONSTRAINT outcome_is_known CHECK (outcome = ANY (ARRAY['retry'::text, 'snoozed'::text, 'discarded'::text, 'cancelled'::text, 'released'::text, 'lost'::text]))
 ) PARTITION BY RANGE (finished_at);
@@ -943,6 +944,8 @@ CREATE TABLE job_step (
   digests bytea,
   passed_event_ids uuid[],
   has_log boolean,
+  unseen_steps text[],
+  has_dropped_output boolean,
   CONSTRAINT a_step_is_stored_once PRIMARY KEY (job_id, name),
   CONSTRAINT only_a_wait_is_unfinished CHECK (finished_at IS NOT NULL OR due_at IS NOT NULL),
   CONSTRAINT versions_are_positive CHECK ((first_version IS NULL) = (highest_version IS NULL) AND LEAST(first_version, highest_version) >= 1) NOT VALID
@@ -954,6 +957,7 @@ CREATE INDEX job_step_of_event ON job_step (job_id, subject_hash, event_seq) WHE
 CREATE INDEX job_step_to_renumber ON job_step (event_seq, job_id) WHERE event_seq IS NOT NULL;
 CREATE INDEX job_step_of_children ON job_step (subject) WHERE kind = 'children'::text;
 CREATE INDEX job_step_held ON job_step (job_id) WHERE hold IS NOT NULL;
+CREATE INDEX job_step_unseen ON job_step (job_id) WHERE unseen_steps IS NOT NULL;
 
 CREATE TABLE awaited_type (
   type text COLLATE "C" NOT NULL,
