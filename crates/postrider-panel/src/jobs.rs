@@ -149,7 +149,7 @@ impl Params {
 }
 
 /// The data that the page displays.
-struct PageData {
+pub(super) struct PageData {
     found: Page<JobSummary>,
     waiting: HashMap<i64, Waiting>,
     reasons: HashMap<i64, EndReason>,
@@ -266,7 +266,7 @@ fn list(frame: &Frame, params: &Params, data: &PageData) -> Markup {
         div .paper .rows { (table.render("Jobs, newest first")) (pager(newest, older, note)) }
     };
     if frame.may_act && !found.items.is_empty() {
-        selection::form(frame, params, &found.items, &rows)
+        selection::form(frame, params, data, &rows)
     } else {
         rows
     }

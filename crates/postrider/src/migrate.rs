@@ -65,7 +65,7 @@ const OF_BATCHES: &str = "(id) where batch_size is not null";
 const OF_ENQUEUED_KEYS: &str = "(key, tenant) where key is not null and event_seq is null";
 /// The predicate is that of the part `has_failed`.
 const OF_FAILED: &str = "(subscription_id, id) where state = 'discarded' and coalesce(\
-    end_reason in ('failed', 'timed_out', 'crashed', 'unreachable'), \
+    ended_because in ('failed', 'timed_out', 'crashed', 'unreachable'), \
     last_error not in ('expired before it started', '[erased]', 'the endpoint was deleted') \
     and not starts_with(last_error, 'the endpoint is disabled: '))";
 
@@ -404,7 +404,7 @@ const FUNCTIONS_REVISION: i32 = 68;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x070d_ffa1_bccb_b5bd;
+const FUNCTIONS_HASH: u64 = 0x63da_4c5e_9ad5_2520;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -137,8 +137,8 @@ async fn preview(caller: As<Viewer>, Body(bulk): Body<Bulk>) -> Result<Json<Chan
 /// Works in transactions of 1,000 jobs for up to twenty seconds. Pass the response's `next` as
 /// `after` until it is null. Jobs created after the start are not affected.
 ///
-/// A retry leaves out the jobs with the reason `expired`, `skipped`, `replaced` or `obsolete`. Select
-/// such a job by its id, or unless it was skipped, by its `error`.
+/// A retry leaves out the jobs with the reason `expired`, `skipped`, `replaced` or `obsolete`.
+/// Select such a job by its id, or unless it was skipped, by its whole `error`.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/jobs/bulk", tag = "jobs",
     request_body = Bulk,

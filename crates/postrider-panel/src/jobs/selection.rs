@@ -3,10 +3,9 @@
 use axum::Form;
 use axum::response::{Html, IntoResponse, Response};
 use maud::{Markup, html};
-use postrider::admin::JobSummary;
 use postrider_http::{As, Operator, Problem};
 
-use super::Params;
+use super::{PageData, Params};
 use crate::bulk::Action;
 use crate::frame::{Frame, Section};
 use crate::query::PageQuery;
@@ -17,9 +16,14 @@ pub(super) fn checkbox(id: i64) -> Markup {
 }
 
 /// Wraps the list in a form, with a button for each action that applies to one of its jobs.
-pub(super) fn form(frame: &Frame, params: &Params, jobs: &[JobSummary], list: &Markup) -> Markup {
-    let applies =
-        |action: &Action| jobs.iter().any(|job| action.bulk().states().contains(&job.state));
+pub(super) fn form(frame: &Frame, params: &Params, data: &PageData, list: &Markup) -> Markup {
+    let applies = |action: &Action| {
+        data.found.items.iter().any(|job| {
+            let is_unwanted = data.reasons.get(&job.id).is_some_and(|it| it.rules_out_retry());
+            action.bulk().states().contains(&job.state)
+                && !(*action == Action::Retry && is_unwanted)
+        })
+    };
     html! {
         form .selection method="post" action=(params.same_page_at("/jobs/selected")) {
             input type="hidden" name="csrf" value=(frame.csrf);

@@ -64,6 +64,8 @@ async fn only_its_id_retries_an_expired_job_and_that_warns() {
     let program = &served.program;
     assert!(text(&served, "/jobs/1").await.contains("/jobs/1/retry"));
     assert!(!text(&served, "/jobs/2").await.contains("/jobs/2/retry"));
+    assert!(text(&served, "/jobs?reason=failed").await.contains("Retry selected"));
+    assert!(!text(&served, "/jobs?reason=expired").await.contains("Retry selected"));
 
     let doctor = program.run(&["doctor"]).await;
     doctor.says("code: 1 job was discarded: no network");

@@ -11,7 +11,7 @@ declare
   due no scroll cursor for
     select case
       -- Version 0.3.0 says so only in words.
-      when coalesce(j.end_reason = 'crashed', j.last_error like 'attempt % died with its process %')
+      when coalesce(j.ended_because = 'crashed', j.last_error like 'attempt % died with its process %')
         then most
       else coalesce(j.batch_size, 1) end
     from {schema}.job j

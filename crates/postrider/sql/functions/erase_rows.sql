@@ -247,7 +247,7 @@ begin
     on conflict on constraint a_step_is_stored_once do update
       set cancel_event_id = excluded.cancel_event_id where s.cancel_event_id is null;
 
-  update {schema}.job j set cancel_requested_at = now(), end_reason = 'erased'
+  update {schema}.job j set cancel_requested_at = now(), ended_because = 'erased'
     where j.id = any(held) and j.state = 'running';
 
   with gone as (
@@ -433,7 +433,7 @@ begin
     update {schema}.job_history h
       set output = null, headers = null, arguments = case when h.arguments is not null
         then 'null'::jsonb end,
-        end_reason = case when h.state <> 'completed' then 'erased'::{schema}.end_reason end,
+        ended_because = case when h.state <> 'completed' then 'erased'::{schema}.end_reason end,
         is_output_erased = case when h.output <> 'null' then true else h.is_output_erased end,
         last_error = case when h.last_error is not null or h.state <> 'completed'
           then '[erased]' end

@@ -43,6 +43,7 @@ declare
   bytes_max constant integer := 4000000;
   request record;
   status record;
+  reason text;
   entries json;
   answer json;
   answers json[] := '{}';
@@ -69,7 +70,7 @@ begin
     order by r.place
   loop
     -- The state is read first, so the log of a job that has ended is complete.
-    select * into status from {schema}.job_details(request.job_id, request.tenant, request.kind);
+    select * into status from {schema}.job_status(request.job_id, request.tenant, request.kind);
     entries := case when request.after is not null then (
       select json_agg(e order by e.number)
       from {schema}.job_log(request.job_id, request.after, request.tenant, request.kind) e) end;
@@ -81,9 +82,20 @@ begin
         where h.id = request.job_id and h.is_output_erased limit 1);
     end if;
 
+    reason := null;
+    if status.state in ('discarded', 'cancelled') then
+      begin
+        select d.reason into reason
+        from {schema}.job_details(request.job_id, request.tenant, request.kind) d;
+      exception when undefined_function then
+        -- On Citus, the job's node is migrated after the coordinator.
+        null;
+      end;
+    end if;
+
     answer := json_build_object('place', request.place - 1, 'state', status.state,
       'output', case when request.after is null then status.output end, 'error', status.error,
-      'reason', status.reason, 'entries', entries);
+      'reason', reason, 'entries', entries);
     answers := answers || answer;
     bytes := bytes + pg_column_size(answer);
     exit when bytes > bytes_max;

@@ -32,10 +32,10 @@ begin
     case when j.attempt = 0 then j.start_by end
   from (
     select u.subscription_id, u.tenant, u.state, u.attempt, null::jsonb as output, u.last_error,
-      u.end_reason, u.due_at, u.start_by
+      u.ended_because, u.due_at, u.start_by
     from {schema}.job u where u.id = job_details.job_id
     union all
-    select h.subscription_id, h.tenant, h.state, h.attempt, h.output, h.last_error, h.end_reason,
+    select h.subscription_id, h.tenant, h.state, h.attempt, h.output, h.last_error, h.ended_because,
       null, null
     from {schema}.job_history h where h.id = job_details.job_id limit 1) j
   join {schema}.subscription s on s.id = j.subscription_id
@@ -68,7 +68,7 @@ declare
 begin
   select * into g from {schema}.job j where j.id = job_id for no key update;
   if g.state = 'running' then
-    update {schema}.job j set cancel_requested_at = now(), end_reason = why
+    update {schema}.job j set cancel_requested_at = now(), ended_because = why
       where j.id = job_id and j.cancel_requested_at is null;
     return query select 'running', null::bigint;
   elsif g.state = 'pending' then
@@ -107,7 +107,7 @@ create or replace function {schema}.skip_parked_job(job_id bigint) returns void
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  update {schema}.job_discarded h set end_reason = 'skipped'
+  update {schema}.job_discarded h set ended_because = 'skipped'
     where h.id = job_id and {reason_of(job => h)} <> 'erased';
 end
 $$;
@@ -287,7 +287,7 @@ begin
   if (case new.state
       when 'discarded' then new.started_at is not null or new.origin = 'enqueue'
       else current_setting('postrider.erasing', true) is distinct from 'on'
-        and new.end_reason is distinct from 'replaced' end) then
+        and new.ended_because is distinct from 'replaced' end) then
     perform {schema}.record_end_event(row(new.*)::{schema}.job_history);
   end if;
   return null;

@@ -7,12 +7,12 @@ create type {schema}.end_reason as enum (
   'cancelled', 'expired', 'skipped', 'replaced', 'obsolete', 'disabled', 'deleted', 'moved', 'erased');
 
 -- In `job`, it is that of the last attempt, until somebody asks the running job to stop.
-alter table {schema}.job add column end_reason {schema}.end_reason;
-alter table {schema}.job_history add column end_reason {schema}.end_reason;
-alter table {schema}.job_attempt add column end_reason {schema}.end_reason;
+alter table {schema}.job add column ended_because {schema}.end_reason;
+alter table {schema}.job_history add column ended_because {schema}.end_reason;
+alter table {schema}.job_attempt add column ended_because {schema}.end_reason;
 
 create or replace trigger refuse_moved after delete on {schema}.job_discarded for each row
-  when (coalesce(old.end_reason = 'moved', old.last_error like 'moved to %'))
+  when (coalesce(old.ended_because = 'moved', old.last_error like 'moved to %'))
   execute function {schema}.refuse_moved_job();
 
 -- Whether the receiver has asked for this hold, with `Retry-After`.
@@ -27,5 +27,6 @@ create function {schema}.count_failure() returns trigger language plpgsql as 'be
 revoke all on function {schema}.count_failure() from public;
 
 create trigger count_failure after insert on {schema}.job_attempt for each row
-  when (new.outcome in ('retry', 'discarded', 'lost') or new.outcome = 'snoozed' and new.error is not null)
+  when (coalesce(new.ended_because in ('failed', 'timed_out', 'crashed', 'unreachable'),
+    new.outcome in ('retry', 'discarded', 'lost') or new.outcome = 'snoozed' and new.error is not null))
   execute function {schema}.count_failure();

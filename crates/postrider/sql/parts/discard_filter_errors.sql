@@ -17,7 +17,7 @@
 -- Gives an insert, to which `returning` may be added.
 insert into {schema}.job_history (
   id, subscription_id, origin, priority, tenant, event_seq, event_occurred_at, key,
-  created_at, finished_at, state, attempt, extra_attempts, end_reason, last_error)
+  created_at, finished_at, state, attempt, extra_attempts, ended_because, last_error)
 select {id}, {subscription_id}, {origin}, {priority}, {tenant}, {event_seq}, {event_occurred_at},
   {key}, {at}, {at}, 'discarded', 0, 0, 'failed', {error}
 from {source}

@@ -22,7 +22,7 @@
 insert into {schema}.job_history (
   id, event_seq, event_occurred_at, tenant,
   {kept_columns},
-  state, finished_at, end_reason, last_error, output, session_id, started_at,
+  state, finished_at, ended_because, last_error, output, session_id, started_at,
   attempt, extra_attempts, attempts_before, batch_size, batch)
 select j.id, j.event_seq, j.event_occurred_at, j.tenant,
   {kept_columns},

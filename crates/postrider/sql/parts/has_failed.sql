@@ -9,6 +9,6 @@
 --
 -- Gives a condition.
 ({job}.state = 'discarded' and coalesce(
-  {job}.end_reason in ('failed', 'timed_out', 'crashed', 'unreachable'),
+  {job}.ended_because in ('failed', 'timed_out', 'crashed', 'unreachable'),
   {job}.last_error not in ('expired before it started', '[erased]', 'the endpoint was deleted')
     and not starts_with({job}.last_error, 'the endpoint is disabled: ')))

@@ -4,12 +4,12 @@
 -- Version 0.3.0 and earlier ones store no reason. Only for their rows is the error's text read.
 --
 -- Takes:
---   {job}  a row with `state`, `end_reason` and `last_error`
+--   {job}  a row with `state`, `ended_because` and `last_error`
 --
 -- Gives an expression of the type `end_reason`.
 case
   when {job}.state in ('running', 'completed') then null
-  when {job}.state = 'pending' or {job}.end_reason is not null then {job}.end_reason
+  when {job}.state = 'pending' or {job}.ended_because is not null then {job}.ended_because
   when {job}.last_error in ('[erased]', 'cancelled by an erasure') then 'erased'
   when {job}.state = 'discarded' then case
     when {job}.last_error = 'expired before it started' then 'expired'::{schema}.end_reason

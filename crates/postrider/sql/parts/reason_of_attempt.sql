@@ -6,7 +6,7 @@
 --
 -- Gives an expression of the type `end_reason`.
 case
-  when {attempt}.end_reason is not null then {attempt}.end_reason
+  when {attempt}.ended_because is not null then {attempt}.ended_because
   when {attempt}.outcome = 'lost' then 'crashed'
   when {attempt}.outcome = 'released' then 'stopped'
   when {attempt}.outcome = 'cancelled' then 'cancelled'

@@ -6,6 +6,6 @@
 --
 -- Gives an expression of the type `end_reason`.
 case
-  when {job}.end_reason in ('skipped', 'deleted', 'erased') then {job}.end_reason
+  when {job}.ended_because in ('skipped', 'deleted', 'erased') then {job}.ended_because
   else 'cancelled'
 end

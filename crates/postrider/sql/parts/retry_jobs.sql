@@ -39,10 +39,12 @@ retried as (
   insert into {schema}.job (
     id, event_seq, event_occurred_at, tenant,
     {kept_columns},
-    due_at, attempt, extra_attempts, attempts_before, last_error, lane_id, place)
+    due_at, attempt, extra_attempts, attempts_before, ended_because, last_error, lane_id, place)
   select g.id, g.event_seq, g.event_occurred_at, g.tenant,
     {kept_columns},
-    {now}, g.attempt, g.extra_anew, g.attempt, g.last_error, g.lane_id,
+    {now}, g.attempt, g.extra_anew, g.attempt,
+    case when {has_failed(job => g)} then {reason_of(job => g)} end,
+    g.last_error, g.lane_id,
     case when g.in_order then coalesce(g.event_seq, g.id) end
   from gone g
   returning lane_id

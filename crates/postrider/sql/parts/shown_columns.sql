@@ -4,4 +4,4 @@
 -- Gives a list of column names, which `unfinished_rows` and `finished_rows` both have.
 {kept_columns},
 state, due_at, started_at, finished_at, cancel_requested_at, session_id,
-attempt, extra_attempts, end_reason, last_error, output
+attempt, extra_attempts, ended_because, last_error, output

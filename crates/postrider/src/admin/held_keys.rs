@@ -296,7 +296,7 @@ impl Admin {
 
         Ok(match self.store.find_job(job).await?.map(|found| found.summary.state) {
             Some(JobView::Running) => Some(format!(
-                "job {job} is running and was asked to stop; it is skipped unless it completes first"
+                "job {job} runs and was asked to stop; it is skipped unless it completes first"
             )),
             Some(JobView::Completed) => Some(format!("job {job} completed before it was skipped")),
             _ => None,

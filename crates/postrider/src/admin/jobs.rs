@@ -115,7 +115,7 @@ impl Admin {
         self.store.job_counts(subscription, queue, true, None).await
     }
 
-    /// Counts the due, the running and the failed jobs as [`Admin::job_counts`] does, but no others.
+    /// Counts the due, the running and the failed jobs as [`Admin::job_counts`] does.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].

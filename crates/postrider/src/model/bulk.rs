@@ -13,7 +13,7 @@ pub enum BulkAction {
     /// attempts of their policy, if their event and subscription still exist.
     ///
     /// A job that has expired, or was skipped or replaced, or is obsolete, is retried only by its
-    /// id. Except for a skipped one, a search for the text of its error selects it too.
+    /// id. Except for a skipped one, a search for its whole error selects it too.
     Retry,
     /// Cancels waiting jobs, and asks running jobs to stop.
     Cancel,

@@ -186,6 +186,8 @@ pub(crate) struct RetryRisks {
     pub(crate) expired: Count,
     /// The jobs that are replaced or obsolete.
     pub(crate) superseded: Count,
+    /// The failed children of the jobs that would run out of order, or are meant not to run.
+    pub(crate) risky_children: Count,
     /// The selected jobs that a bulk retry does not take.
     pub(crate) left_out: Count,
     /// The jobs that have not failed, and that a bulk retry takes because it names no state.
@@ -207,6 +209,12 @@ impl RetryRisks {
             jobs(self.cancel_events).map(|jobs| warning_about_cancelled(&jobs)),
             jobs(self.left_children).map(of_parents),
             self.warning_about_ends(counted),
+            jobs(self.risky_children).map(|jobs| {
+                format!(
+                    "a retry of the parents also runs {jobs} among their children that expired, \
+                     were skipped or would be out of order"
+                )
+            }),
         ]);
 
         let unchecked = "discard events may have gone out, and parents or keys may have moved on; \
@@ -224,7 +232,10 @@ impl RetryRisks {
         let early = jobs(self.scheduled).map(|jobs| format!("runs {jobs} ahead of schedule"));
         let unfailed = revived.into_iter().chain(early).reduce(|one, other| one + " and " + &other);
         let unfailed = unfailed.map(|does| {
-            format!("the retry {does}; to take only failed jobs, select the states discarded and retryable")
+            format!(
+                "the retry {does}; to take only failed jobs, select the \
+                 states discarded and retryable"
+            )
         });
         joined([risks, unfailed, left_out])
     }

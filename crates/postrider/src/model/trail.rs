@@ -115,8 +115,10 @@ impl Recipient {
     pub fn outcome(&self) -> EventOutcome {
         if let Some(job) = &self.job {
             return match job.state {
-                JobView::Discarded => EventOutcome::Failed,
-                JobView::Cancelled => EventOutcome::Cancelled,
+                JobView::Discarded if job.reason.is_none_or(EndReason::is_failure) => {
+                    EventOutcome::Failed
+                }
+                JobView::Discarded | JobView::Cancelled => EventOutcome::Cancelled,
                 JobView::Completed => EventOutcome::Completed,
                 _ if job.last_error.is_some() => EventOutcome::Retrying,
                 _ => EventOutcome::InProgress,

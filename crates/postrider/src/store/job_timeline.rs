@@ -128,6 +128,7 @@ pub(super) fn retry_risks(row: &Row) -> Result<RetryRisks, Error> {
         out_of_order: Count::scanned(row.try_get("out_of_order")?, is_cut),
         expired: Count::scanned(row.try_get("expired")?, is_partial),
         superseded: Count::scanned(row.try_get("superseded")?, is_partial),
+        risky_children: Count::scanned(row.try_get("risky_children")?, is_cut),
         left_out: Count::scanned(row.try_get("left_out")?, is_partial),
         cancelled: Count::scanned(row.try_get("cancelled")?, is_partial),
         scheduled: Count::scanned(row.try_get("scheduled")?, is_partial),

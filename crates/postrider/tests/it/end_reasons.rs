@@ -35,7 +35,7 @@ async fn store_ended(fixture: &Fixture, state: &str, reason: Option<EndReason>, 
     let insert = format!(
         "truncate postrider.job, postrider.job_history;
         insert into postrider.job_history (id, subscription_id, origin, priority, tenant, attempt,
-          extra_attempts, created_at, finished_at, arguments, state, end_reason, last_error)
+          extra_attempts, created_at, finished_at, arguments, state, ended_because, last_error)
         select 1, s.id, 'enqueue', 2, '', 1, 0, now(), now(), '{{}}', '{state}', {reason}, '{error}'
         from postrider.subscription s where s.name = 'k';
         select setval('postrider.job_id_seq', 1)"
@@ -99,13 +99,16 @@ async fn the_jobs_of_an_older_release_get_their_reason_from_its_words() {
 }
 
 #[tokio::test]
-async fn a_search_for_its_error_retries_an_expired_job_with_a_warning() {
+async fn only_a_search_for_its_whole_error_retries_an_expired_job_with_a_warning() {
     let fixture = Fixture::new().await;
     fixture.kinds(&["k"]).await;
     store_ended(&fixture, "discarded", Some(EndReason::Expired), "expired before it started").await;
     let admin = fixture.admin().await;
 
-    let selection = JobSelection { error: Some("expired".into()), ..JobSelection::default() };
+    let search = |text: &str| JobSelection { error: Some(text.into()), ..JobSelection::default() };
+    assert_eq!(admin.preview_jobs(BulkAction::Retry, &search("expired"), |_| {}).await.unwrap(), 0);
+
+    let selection = search("Expired before it started");
     let warning = admin.bulk_retry_warning(&selection).await.unwrap().unwrap();
     assert_eq!(warning, "the deadline of 1 job has passed, and a retry ignores that");
     assert_eq!(admin.act_on_jobs(BulkAction::Retry, &selection, |_| {}).await.unwrap(), 1);

@@ -1,10 +1,14 @@
 //! An ordered key whose first delivery failed waits exactly as long as that delivery, however it is
 //! retried or cancelled.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use postrider::admin::{BulkAction, JobFilter, JobSelection, JobView, KeyRef, Release};
+use postrider::admin::{
+    BulkAction, EventOutcome, EventRef, JobFilter, JobSelection, JobView, KeyRef, Release,
+};
 use postrider::{Delivery, EndReason, Handle, HandlerError, OnFailure, Subscription};
+use tokio::sync::Notify;
 
 use crate::fixture::{Fixture, event_type};
 use crate::support::{Seen, eager};
@@ -177,4 +181,36 @@ async fn a_skip_of_a_running_job_warns_that_it_may_complete_and_is_its_reason_if
     fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(admin.job_reasons(&[1]).await.unwrap()[&1], EndReason::Skipped);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_job_that_fails_for_good_just_after_its_skip_is_skipped_and_parks_nothing() {
+    let fixture = Fixture::new().await;
+    let gate = Arc::new(Notify::new());
+    let handler = {
+        let gate = Arc::clone(&gate);
+        move |_: Delivery| {
+            let gate = Arc::clone(&gate);
+            async move {
+                gate.notified().await;
+                Err::<(), _>(HandlerError::permanent("it fails"))
+            }
+        }
+    };
+    let subscription = eager("s", &["a.b"], 1).in_order(OnFailure::Park);
+    let engine = fixture.engine().declare(event_type("a.b")).subscribe(subscription, handler);
+    let engine = engine.start().await.unwrap();
+    fixture.record_of_key("k", 1..=1).await;
+    fixture.wait_count("select count(*) from postrider.job where state = 'running'", 1).await;
+
+    fixture.sql("select postrider.cancel_or_stop(1, 'skipped', null, now())").await;
+    gate.notify_one();
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+
+    let admin = fixture.admin().await;
+    assert_eq!(admin.job_reasons(&[1]).await.unwrap()[&1], EndReason::Skipped);
+    assert!(admin.held_keys(None).await.unwrap().is_empty());
+    let trail = admin.event_trail(EventRef::Seq(1)).await.unwrap().unwrap();
+    assert_eq!(trail.subscriptions[0].outcome(), EventOutcome::Cancelled);
 }

@@ -130,7 +130,7 @@ async fn a_job_whose_process_died_in_its_last_attempt_is_discarded_with_that_rea
     fixture.wait_count("select count(*) from postrider.job", 0).await;
     engine.shutdown().await;
     let kept =
-        "select concat(state, ', ', end_reason, ': ', last_error) from postrider.job_history";
+        "select concat(state, ', ', ended_because, ': ', last_error) from postrider.job_history";
     let died = "discarded, crashed: attempt 20 of 20 died with its process (host:dead)";
     assert_eq!(fixture.texts(kept).await, [died]);
 }

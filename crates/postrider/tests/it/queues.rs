@@ -179,7 +179,7 @@ async fn the_jobs_of_a_deleted_subscription_are_cancelled_the_running_ones_too()
     other.shutdown().await;
     engine.shutdown().await;
     assert_eq!(seen.runs().len(), 1);
-    let states = "select distinct concat(state, ', ', end_reason) from postrider.job_history";
+    let states = "select distinct concat(state, ', ', ended_because) from postrider.job_history";
     assert_eq!(fixture.texts(states).await, ["cancelled, deleted"]);
     let why = "select count(*) from postrider.job_history
                where last_error = 'the subscription was deleted'";

@@ -58,7 +58,7 @@ async fn a_write_sets_moves_or_cancels_the_job_of_its_row() {
     assert_follows(&fixture, &steps).await;
 
     // The first job was moved, not replaced.
-    let first = "select concat_ws(' ', arguments, headers ->> 'postrider-timer', end_reason,
+    let first = "select concat_ws(' ', arguments, headers ->> 'postrider-timer', ended_because,
         last_error) from postrider.job_history where id = 1";
     let expected = r#"{"id": 1} 2090-02-02T00:00:00+00:00 obsolete its row has changed"#;
     assert_eq!(fixture.texts(first).await, [expected]);

@@ -153,7 +153,7 @@ back as (
       least(j.extra_attempts::bigint + t.is_excused::integer + t.forgiven, 2147483647),
     attempts_before = case when t.forgiven > 0 then j.attempt - 1 else j.attempts_before end,
     crashes = case when t.is_suspect then least(coalesce(j.crashes, 0) + 1, 100) else j.crashes end,
-    end_reason = case when t.is_unstarted then j.end_reason else 'crashed' end,
+    ended_because = case when t.is_unstarted then j.ended_because else 'crashed' end,
     last_error = case when t.is_unstarted then j.last_error else t.error end
   from judged t
   where j.id = any(array(select id from judged where final_state is null))
@@ -194,7 +194,10 @@ kept as (
     jobs => gone,
     state => j.final_state::{schema}.job_state,
     at => {now},
-    reason => case j.final_state when 'cancelled' then {reason_to_stop(job => j)} else 'crashed' end,
+    reason => case j.final_state
+      when 'cancelled' then {reason_to_stop(job => j)}
+      else 'crashed'
+    end,
     error => j.error,
     session => j.session_id)}
 ),
@@ -202,7 +205,7 @@ kept as (
 -- Logs the lost attempt of each job that had started.
 logged as (
   insert into {schema}.job_attempt
-    (job_id, attempt, started_at, finished_at, session_id, outcome, end_reason, error)
+    (job_id, attempt, started_at, finished_at, session_id, outcome, ended_because, error)
   select t.id, t.attempt, t.started_at, {now}, t.session_id, 'lost', 'crashed', t.error
   from judged t
   where not t.is_unstarted

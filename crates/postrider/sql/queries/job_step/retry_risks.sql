@@ -10,6 +10,7 @@ select events.*, ends.*,
   (
     select count(*) from unnest(:ids) i(id) where {has_parent_moved_on(job => i.id)}
   ) as left_children,
+  {risky_children(parents => (select unnest(:ids) as id))} as risky_children,
   0::bigint as left_out, 0::bigint as cancelled, 0::bigint as scheduled,
   false as is_partial, false as is_cut
 from (

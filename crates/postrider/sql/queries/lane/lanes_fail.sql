@@ -29,6 +29,7 @@ failed as materialized (
     where h.id = f.job_id
       and f.held = 'parked'
       and h.state = 'discarded'
+      and h.ended_because is distinct from 'skipped'
     limit 1) w
   -- The subscription may have given up its order while the job ran.
   where (select s.lane_on_failure from {schema}.subscription s where s.id = w.subscription_id)

@@ -37,7 +37,7 @@ gone as (
 -- Asks the running jobs to stop.
 asked as (
   update {schema}.job j
-  set cancel_requested_at = now(), end_reason = 'deleted'
+  set cancel_requested_at = now(), ended_because = 'deleted'
   where j.id = any(array(select id from doomed where state = 'running'))
     and j.state = 'running'
 ),

@@ -43,6 +43,8 @@ pub(crate) struct CallResult {
     completing: Vec<bool>,
     /// Details to store with the failed attempt of a call's only job, such as a webhook's response.
     pub(super) report: Option<Box<RawValue>>,
+    /// Whether the consumer has given up waiting for its receiver, before the call's own timeout.
+    pub(super) has_timed_out: bool,
 }
 
 impl CallResult {

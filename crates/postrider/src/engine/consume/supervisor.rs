@@ -512,7 +512,8 @@ impl Supervisor {
                 CallExit::Stopped(_) => end_after_stop(reported, call.was_asked_to_stop),
                 exit => reported.unwrap_or_else(|| self.end_without_result(exit)),
             };
-            job.result.has_timed_out = matches!(call.exit, CallExit::TimedOut(_));
+            job.result.has_timed_out =
+                call.result.has_timed_out || matches!(call.exit, CallExit::TimedOut(_));
             // Only a webhook's call has a report, and it has one job.
             job.result.report = call.result.report.take();
 

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use postrider_core::{BoxFuture, Outcome};
+use postrider_http_client::FailureKind;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use self::loader::{Loader, Lookup};
@@ -188,7 +189,11 @@ impl WebhookConsumer {
             Verdict::After(wait, error) => self.later(delivery, wait, error).await,
             Verdict::Never { error, .. } => Outcome::Discard(error),
         };
-        ended(outcome).with_report(sent.report)
+
+        let mut result = ended(outcome).with_report(sent.report);
+        result.has_timed_out =
+            sent.called.is_err_and(|failure| failure.kind() == FailureKind::TimedOut);
+        result
     }
 
     /// Handles a receiver's request to retry after `wait`. The delay is at least the scheduled

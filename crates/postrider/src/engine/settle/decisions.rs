@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::value::RawValue;
 
-use super::end::AttemptResult;
+use super::end::{AttemptEnd, AttemptResult};
 use super::rule::{self, NextState, Outage, not_stored};
 use crate::jitter::chance;
 use crate::model::attempt::AttemptOutcome;
@@ -63,6 +63,11 @@ impl Decisions {
         let next = rule::next(result, outage, if has_no_delay { 0.0 } else { chance() });
 
         let outcome = match next {
+            // The charts go by the reason: a crash has failed even if it uses no attempt.
+            _ if matches!(result.end, AttemptEnd::Unwanted { .. }) => AttemptOutcome::Released,
+            NextState::Pending { .. } if matches!(result.end, AttemptEnd::Crashed { .. }) => {
+                AttemptOutcome::Retry
+            }
             NextState::Completed(_) => AttemptOutcome::Completed,
             NextState::Pending { outcome, .. } => outcome,
             NextState::Discarded { .. } => AttemptOutcome::Discarded,

@@ -27,6 +27,7 @@ pub(crate) enum AttemptEnd {
     /// A step sleeps or waits, or the job is held. Like a snooze, this uses no attempt.
     PutOff { delay: Duration, reason: EndReason },
     /// The delivery is discarded unsent, because its endpoint is disabled or deleted.
+    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "only webhooks end so"))]
     Unwanted { error: String, reason: EndReason },
     /// The receiver already had the event, from an attempt whose acknowledgement was lost.
     Duplicate,

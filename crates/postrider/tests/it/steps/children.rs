@@ -234,6 +234,23 @@ async fn parents_whose_children_are_in_order_behind_each_other_are_reported_unti
 }
 
 #[tokio::test]
+async fn the_retry_of_a_parent_warns_of_a_child_that_has_expired() {
+    let fixture = declared().await;
+    fixture.after(r#"select enqueue('k', '["flaky"]', key => 'fails with it')"#, tree).await;
+    let admin = fixture.admin().await;
+    assert_eq!(admin.retry_warning(&[1]).await.unwrap(), None);
+
+    fixture.sql("update job_history set ended_because = 'expired' where id = 2").await;
+    for words in [
+        admin.preview_retry(1, None).await.unwrap().unwrap().warning,
+        admin.retry_warning(&[1]).await.unwrap(),
+        admin.bulk_retry_warning(&JobSelection::default()).await.unwrap(),
+    ] {
+        assert!(words.as_ref().is_some_and(|words| words.contains("child")), "{words:?}");
+    }
+}
+
+#[tokio::test]
 async fn the_retry_of_a_child_warns_only_if_its_parent_has_moved_on() {
     for (key, then, has_moved_on) in [
         ("fails with it", "", false),

@@ -255,7 +255,7 @@ async fn an_endpoint_that_was_disabled_or_deleted_after_the_fan_out_is_not_calle
     stage.fixture.wait_finished().await;
     engine.shutdown().await;
     assert!(receiver.seen().is_empty());
-    let why = "select end_reason || ', ' || last_error from postrider.job_history
+    let why = "select ended_because || ', ' || last_error from postrider.job_history
         where key is not null order by key::bigint";
     let disabled = "disabled, the endpoint is disabled: enough";
     let deleted = "deleted, the endpoint was deleted";

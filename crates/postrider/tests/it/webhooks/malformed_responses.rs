@@ -53,4 +53,11 @@ async fn every_malformed_response_ends_its_attempt_and_is_logged() {
         let told = attempt.error.unwrap_or_default();
         assert!(told.contains(error) && told.is_empty() == error.is_empty(), "{error}: {told}");
     }
+
+    let timed_out = "select error from postrider.job_attempt where ended_because = 'timed_out'";
+    let errors = stage.fixture.texts(timed_out).await;
+    assert!(
+        !errors.is_empty() && errors.iter().all(|error| error.contains("within")),
+        "{errors:?}"
+    );
 }

@@ -4,8 +4,8 @@
 -- If no state is selected, it also counts the cancelled jobs, and the scheduled ones among the
 -- newest unfinished jobs, because the operator may not expect a retry to take those.
 --
--- It reads the newest discarded jobs of the subscriptions with such an event or with order. If there
--- are children, it reads those of all kinds too. It also reads the newest ended jobs of any
+-- It reads the newest discarded jobs of the subscriptions with such an event or with order. If
+-- there are children, it reads those of all kinds too. It also reads the newest ended jobs of any
 -- subscription. `is_cut` says that an event, a parent or an order may have been missed.
 --
 -- `job_selection` declares the parameters. Indexes: job_discarded_of_subscription, the primary keys
@@ -20,7 +20,7 @@ discarded as materialized (
   select h.*
   from {schema}.subscription u
   cross join lateral (
-    select h.id, h.subscription_id, h.tenant, h.state, h.end_reason, h.last_error, h.created_at
+    select h.id, h.subscription_id, h.tenant, h.state, h.ended_because, h.last_error, h.created_at
     from {schema}.job_discarded h
     -- Compares with a range, so that only job_discarded_of_subscription has this order.
     where h.subscription_id between u.id and u.id
@@ -39,7 +39,7 @@ discarded as materialized (
 
 -- No index has only the cancelled jobs, so the discarded ones count towards this limit too.
 ended as materialized (
-  select h.id, h.subscription_id, h.tenant, h.state, h.end_reason, h.last_error, h.created_at
+  select h.id, h.subscription_id, h.tenant, h.state, h.ended_because, h.last_error, h.created_at
   from {schema}.job_discarded h
   where :states is null or :states && '{discarded,cancelled}'
   order by h.id desc
@@ -72,6 +72,9 @@ select
   count(*) filter (where (select exist from children) and {has_parent_moved_on(job => l.id)})
     as left_children,
   {end_risks(job => l)},
+  {risky_children(
+    parents => (select id from selected where not is_left_out and (select exist from children)))}
+    as risky_children,
   (select count(*) from selected where is_left_out) as left_out,
   count(*) filter (where :states is null and l.state = 'cancelled') as cancelled,
   (

@@ -36,7 +36,12 @@ gone as (
 -- Each of those jobs with its result.
 ended as not materialized (
   select g.*, r.state::{schema}.job_state as final_state, r.error,
-    r.reason::{schema}.end_reason as final_reason
+    -- A job that was to be skipped, deleted or erased is that, also if it has failed meanwhile.
+    case
+      when g.cancel_requested_at is not null and {reason_to_stop(job => g)} <> 'cancelled'
+        then g.ended_because
+      else r.reason::{schema}.end_reason
+    end as final_reason
   from gone g
   join result r on r.id = g.id and r.token = g.lease_token
 ),
@@ -54,7 +59,7 @@ kept as (
 -- Logs their attempts.
 logged as (
   insert into {schema}.job_attempt
-    (job_id, attempt, started_at, finished_at, session_id, outcome, end_reason, error, report)
+    (job_id, attempt, started_at, finished_at, session_id, outcome, ended_because, error, report)
   select g.id, g.attempt, g.started_at, {now}, :session, r.state, r.reason::{schema}.end_reason,
     r.error, r.report
   from gone g

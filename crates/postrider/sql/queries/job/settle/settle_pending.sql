@@ -62,7 +62,7 @@ back as (
   set state = 'pending',
     lease_token = null,
     started_at = null,
-    (start_by, due_at, attempt, crashes, unreached_since, end_reason, last_error) = (
+    (start_by, due_at, attempt, crashes, unreached_since, ended_because, last_error) = (
       select
         -- A debounced job that waits for its predecessor has not reached its handler.
         case when k.outcome = 'unstarted' or j.behind_job_id is not null then j.start_by end,
@@ -84,7 +84,7 @@ back as (
           -- receiver.
           when k.outcome <> 'retry' and not k.has_report then j.unreached_since
         end,
-        case when k.outcome = 'unstarted' then j.end_reason else k.reason end,
+        case when k.outcome = 'unstarted' then j.ended_because else k.reason end,
         coalesce(k.error, j.last_error)
       from decided k
       where k.id = j.id
@@ -113,7 +113,7 @@ kept as (
 -- Logs the attempts that had started.
 logged as (
   insert into {schema}.job_attempt
-    (job_id, attempt, started_at, finished_at, session_id, outcome, end_reason, error, report)
+    (job_id, attempt, started_at, finished_at, session_id, outcome, ended_because, error, report)
   select k.id, k.attempt, k.started_at, {now}, :session,
     case
       when k.cancelled then 'cancelled'
