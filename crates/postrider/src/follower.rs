@@ -59,8 +59,8 @@ impl Follower {
         Self::start(Checker::new(database, schema, Reach::NamedJobs))
     }
 
-    /// Starts a follower that finds any job by its id alone. It needs to read the tables, and reads
-    /// no logs.
+    /// Starts a follower that finds any job by its id alone. It needs to read the tables, and
+    /// learns only the state in which a job has ended.
     pub(crate) fn of_all_jobs(database: &Database, schema: &Schema) -> Self {
         Self::start(Checker::new(database, schema, Reach::AllJobs))
     }

@@ -404,7 +404,7 @@ const FUNCTIONS_REVISION: i32 = 68;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x63da_4c5e_9ad5_2520;
+const FUNCTIONS_HASH: u64 = 0xd560_939c_cd11_4dfd;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

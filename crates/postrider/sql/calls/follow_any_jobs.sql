@@ -1,23 +1,22 @@
 -- Answers like `follow_jobs`, but for an operator: it finds deliveries too, and the jobs of all
--- tenants. It reads no logs.
+-- tenants. It gives only the state of each job that has ended.
 --
 -- Parameters:
 --   :requests   text  JSON
 --   :announces  text  a boolean
 with ended as (
-  select r.place - 1 as place, j.state::text as state, j.output, j.last_error as error
+  select r.place - 1 as place, j.state::text as state
   from rows from (jsonb_to_recordset(:requests::jsonb) as (job_id bigint))
     with ordinality r(job_id, place)
   left join lateral {find_job(id => r.job_id)} j on true
   where (j.state::text in ('pending', 'running')) is not true
-  order by r.place limit 50
 ), announced as (
   select pg_notify({channel}, 'following')
   where :announces::boolean and pg_notification_queue_usage() < 0.5
 )
 select json_build_object(
   'answers', coalesce(json_agg(e order by e.place), '[]'),
-  'is_cut', count(*) = 50,
+  'is_cut', false,
   -- The notification is sent only if something reads it.
   'announcements', (select count(*) from announced))::text
 from ended e

@@ -77,9 +77,7 @@ begin
     continue when status.state in ('pending', 'running') and entries is null;
 
     if status.state = 'completed' and status.output is null and request.after is null then
-      status.output := (
-        select '{"output_not_stored": "it was erased"}'::jsonb from {schema}.job_completed h
-        where h.id = request.job_id and h.is_output_erased limit 1);
+      status.output := {erased_output(id => request.job_id)};
     end if;
 
     reason := null;

@@ -7,8 +7,10 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use serde_json::value::RawValue;
+use tokio::time::{Instant, sleep, timeout_at};
 
 use super::{Admin, reserved};
+use crate::model::duration::bounded;
 use crate::model::event::EventRef;
 use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
@@ -20,6 +22,11 @@ use crate::model::page::{Page, check_limit};
 use crate::model::step::{JobStep, JobSteps};
 use crate::store::FoundJob;
 use crate::{Awaited, EndReason, Error, Follower, JobEnd, JobRef, JobState, LogPage};
+
+/// How often a wait reads its job if it gets no hint.
+const READ_END_EVERY: Duration = Duration::from_secs(1);
+/// How often it does so if its follower has failed.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The largest stored payload that a list loads, in bytes; one page may need many payloads.
 const PAYLOAD_BYTES_MAX: i32 = 16 * 1024;
@@ -272,14 +279,35 @@ impl Admin {
         self.store.job_arguments(jobs, PAYLOAD_BYTES_MAX).await
     }
 
-    /// Waits up to `timeout` for a job or a delivery to finish, as a [`Follower`] does. The waits
-    /// of this handle and its clones share one further connection.
+    /// Waits up to `timeout` for a job or a delivery to finish. The waits of this handle and its
+    /// clones share one further connection, on which they are notified as a [`Follower`] is.
     ///
     /// # Errors
-    /// See [`Follower::await_job`].
+    /// [`crate::ErrorKind::NotFound`] when the job does not exist: its transaction has not
+    /// committed, or it is past its retention.
     pub async fn await_job(&self, id: i64, timeout: Duration) -> Result<Awaited<JobEnd>, Error> {
+        let deadline = Instant::now() + bounded(timeout);
+        loop {
+            if let Some(end) = self.store.job_end(id).await? {
+                return Ok(Awaited::Done(end));
+            }
+
+            let now = Instant::now();
+            if now >= deadline {
+                return Ok(Awaited::TimedOut);
+            }
+            drop(timeout_at(deadline.min(now + READ_END_EVERY), self.hint_of_end(id)).await);
+        }
+    }
+
+    /// Returns when a job may have ended. Without a working follower, that is after a short pause.
+    async fn hint_of_end(&self, id: i64) {
         let start = || Follower::of_all_jobs(self.store.database(), &self.store.schema);
-        self.follower.get_or_init(start).await_job(JobRef::new(id), timeout).await
+        let follower = self.follower.get_or_init(start);
+
+        if follower.await_job(JobRef::new(id), READ_END_EVERY).await.is_err() {
+            sleep(POLL_INTERVAL).await;
+        }
     }
 
     /// Runs a waiting job now, or retries a discarded or cancelled job with at least one attempt

@@ -53,7 +53,11 @@ async fn a_missing_output_is_an_error_that_says_why_it_is_missing() {
 
     let follower = follower(&fixture.db.url());
     let output = async |id| {
-        ended(follower.await_job(JobRef::new(id), PATIENCE).await.unwrap()).output::<Value>()
+        let output = |waited| ended(waited).output::<Value>();
+        let followed = output(follower.await_job(JobRef::new(id), PATIENCE).await.unwrap());
+        let of_admin = output(admin.await_job(id, PATIENCE).await.unwrap());
+        assert_eq!(format!("{of_admin:?}"), format!("{followed:?}"));
+        followed
     };
     for (id, reason) in [
         (1, "the job has completed, but its output is lost: "),
@@ -177,17 +181,19 @@ async fn an_admin_asks_for_news_and_waits_for_the_jobs_of_any_tenant() {
 
     let admin = fixture.admin().await;
     assert!(matches!(admin.await_job(1, Duration::ZERO).await, Ok(Awaited::TimedOut)));
+
+    let waiting = admin.clone();
+    let waits = tokio::spawn(async move {
+        futures_util::future::try_join_all((1..=120).map(|id| waiting.await_job(id, PATIENCE)))
+            .await
+    });
     let announced = async { while heard.recv().await.unwrap() != "following" {} };
     tokio::time::timeout(PATIENCE, announced).await.unwrap();
 
     let echo = async |job: Job<Value>| Outcome::done_with(&job.arguments).unwrap();
     let engine = fixture.engine().handle(kind("k"), echo).start().await.unwrap();
-    fixture.wait_finished().await;
+    let ends = waits.await.unwrap().unwrap();
     engine.shutdown().await;
-
-    // There are more than one check answers.
-    let waits = (1..=120).map(|id| admin.await_job(id, Duration::ZERO));
-    let ends = futures_util::future::try_join_all(waits).await.unwrap();
     assert!(ends.into_iter().map(|end| ended(end).output::<i64>().unwrap()).eq(1..=120));
 
     let missing = admin.await_job(121, PATIENCE).await.unwrap_err();
