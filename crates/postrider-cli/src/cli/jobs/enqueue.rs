@@ -9,7 +9,7 @@ use std::time::Duration;
 use postrider::admin::Admin;
 use postrider::fields::Given;
 use postrider::input::JsonRecord;
-use postrider::{Awaited, Enqueued, Error, JobRequest, JobState, Recorder, Transaction};
+use postrider::{Awaited, EndReason, Enqueued, Error, JobRequest, JobState, Recorder, Transaction};
 use serde::Serialize;
 use serde_json::value::RawValue;
 
@@ -80,6 +80,7 @@ struct WaitResult {
     ended: Option<JobState>,
     output: Option<Box<RawValue>>,
     error: Option<String>,
+    reason: Option<EndReason>,
 }
 
 impl WaitResult {
@@ -93,19 +94,29 @@ impl WaitResult {
                 Ok(format!("job {id} completed{}", output.unwrap_or_default()))
             }
             Some(state) => {
-                let error = self.error.as_deref().unwrap_or("no reason given");
-                let error = safe(&error_line(error, 500));
-                // A cancelled job keeps the error of an earlier attempt, which is not the cause.
-                let message = match state {
-                    JobState::Cancelled => format!("job {id} was cancelled (last error: {error})"),
-                    _ => format!("job {id} was {}: {error}", state.as_str()),
-                };
-                Err(Failure::operation(message).hint(see))
+                Err(Failure::operation(format!("job {id} was {}", self.describe(state))).hint(see))
             }
             None => {
                 let message = format!("job {id} did not finish within {} s", wait.as_secs());
                 Err(Failure::operation(message).hint(format!("the job was not cancelled; {see}")))
             }
+        }
+    }
+
+    /// Says how the job has ended, and gives its error as the cause only if it is that.
+    fn describe(&self, state: JobState) -> String {
+        let (end, is_cause) = match self.reason {
+            Some(EndReason::Skipped) => ("skipped", false),
+            Some(EndReason::Replaced | EndReason::Obsolete | EndReason::Moved) => {
+                (state.as_str(), true)
+            }
+            _ => (state.as_str(), state == JobState::Discarded),
+        };
+
+        match self.error.as_deref().map(|error| safe(&error_line(error, 500))) {
+            Some(error) if is_cause => format!("{end}: {error}"),
+            Some(error) => format!("{end} (last error: {error})"),
+            None => end.to_owned(),
         }
     }
 }
@@ -167,7 +178,7 @@ async fn wait_for(
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let id = enqueued.job_id();
-    let mut waited = WaitResult { enqueued, ended: None, output: None, error: None };
+    let mut waited = WaitResult { enqueued, ended: None, output: None, error: None, reason: None };
     let see = format!("see: postrider jobs show {id}");
 
     match admin.await_job(id, wait).await {
@@ -175,6 +186,10 @@ async fn wait_for(
             waited.ended = Some(end.state);
             waited.output = end.output;
             waited.error = end.last_error;
+
+            // The result is known, so it is printed even if the reason cannot be read.
+            let reasons = admin.job_reasons(&[id]).await.unwrap_or_default();
+            waited.reason = reasons.get(&id).copied();
         }
         Ok(Awaited::TimedOut) => {}
         Err(error) => {
@@ -185,4 +200,31 @@ async fn wait_for(
     }
 
     print_outcome(context, &waited, waited.outcome(wait, see))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_is_given_as_the_cause_of_an_end_only_if_it_is_that() {
+        use EndReason::{Cancelled, Failed, Replaced, Skipped};
+
+        for (state, reason, error, expected) in [
+            (JobState::Discarded, Failed, Some("no ink"), "discarded: no ink"),
+            (JobState::Discarded, Skipped, Some("no ink"), "skipped (last error: no ink)"),
+            (JobState::Cancelled, Cancelled, Some("no ink"), "cancelled (last error: no ink)"),
+            (JobState::Cancelled, Cancelled, None, "cancelled"),
+            (JobState::Cancelled, Replaced, Some("by job 2"), "cancelled: by job 2"),
+        ] {
+            let result = WaitResult {
+                enqueued: Enqueued::Inserted(1),
+                ended: Some(state),
+                output: None,
+                error: error.map(str::to_owned),
+                reason: Some(reason),
+            };
+            assert_eq!(result.describe(state), expected);
+        }
+    }
 }
