@@ -4,13 +4,14 @@
 //! it is owed or poisoned or has a job that is unfinished or retryable. Requests for locks that
 //! could block other sessions time out after 50 ms and are retried with backoff.
 
+use std::fmt::Display;
 use std::time::{Duration, Instant};
 
 use time::{Date, OffsetDateTime};
 
 use super::Store;
-use crate::Error;
 use crate::sql::{self, Param, Query};
+use crate::{Error, ErrorKind};
 
 /// The maximum number of pinned events moved during a drop; larger numbers are copied beforehand.
 const PINNED_MAX: i32 = 2_000;
@@ -79,7 +80,7 @@ impl Store {
             if let Err(error) = outcome {
                 crate::log_rarely!(
                     warn,
-                    cause = error,
+                    cause = cause_of(&error, step),
                     error = &error as &dyn std::error::Error,
                     step,
                     "a housekeeping task failed"
@@ -130,7 +131,7 @@ impl Store {
             };
             if let Err(error) = dropped {
                 crate::log_rarely!(
-                    warn, cause = error,
+                    warn, cause = cause_of(&error, format_args!("{parent} {day}")),
                     error = &error as &dyn std::error::Error, parent, %day,
                     "cannot drop an expired partition"
                 );
@@ -289,4 +290,12 @@ impl Store {
 fn is_last(rows: &[tokio_postgres::Row]) -> Result<bool, Error> {
     let looked_at: i64 = rows.first().map_or(Ok(0), |row| row.try_get("looked_at"))?;
     Ok(looked_at < CHUNK)
+}
+
+/// Returns what sets a failure apart in the log. An outage is one cause for all tasks.
+fn cause_of(error: &Error, task: impl Display) -> String {
+    match error.kind() {
+        ErrorKind::Unreachable => error.to_string(),
+        _ => format!("{task}: {error}"),
+    }
 }

@@ -150,13 +150,7 @@ fn note_if_missing(
     if may_be_settled {
         decisions.committed.push(job_id);
     } else {
-        crate::log_rarely!(
-            warn,
-            cause = "lost",
-            job = job_id,
-            token,
-            "ignored an outcome whose lease was lost"
-        );
+        tracing::warn!(job = job_id, token, "ignored an outcome whose lease was lost");
         decisions.stale.push(job_id);
     }
 }
@@ -177,10 +171,7 @@ async fn write_singly(
         match written {
             Ok(()) => decisions.stale.append(&mut single.stale),
             Err(error) if is_refusal(&error) => {
-                crate::log_rarely!(
-                    warn, cause = error,
-                    job, %error, "the database rejected an outcome"
-                );
+                tracing::warn!(job, %error, "the database rejected an outcome");
                 decisions.refused.extend(job.map(|job| (job, error)));
             }
             Err(error) => {
