@@ -14,6 +14,7 @@ from postrider_client import (
     InvalidError,
     Job,
     JobFailedError,
+    JobKind,
     OutputLostError,
     Worker,
 )
@@ -88,7 +89,7 @@ def test_a_value_after_complete_is_reported_to_the_worker_and_to_those_who_miss_
 def test_a_parent_that_gets_none_from_an_erased_child_is_warned(
     app: App, server: Server, caplog: pytest.LogCaptureFixture
 ) -> None:
-    child = app.job("lost.child")(lambda job: 7)
+    child: JobKind[Any, Any] = app.job("lost.child")(lambda job: 7)
 
     @app.job("lost.heir")
     def heir(job: Job[None]) -> object:
@@ -110,7 +111,7 @@ def test_a_parent_that_gets_none_from_an_erased_child_is_warned(
 def test_an_earlier_error_is_not_given_as_the_cause_of_a_cancellation(
     app: App, server: Server
 ) -> None:
-    flaky = app.job("lost.flaky", backoff=[3600])(lambda job: 1 / 0)
+    flaky: JobKind[Any, Any] = app.job("lost.flaky", backoff=[3600])(lambda job: 1 / 0)
     app.declare(migrate=False)
     job = flaky.enqueue(server.db, None)
     app.run_once(migrate=False)
@@ -135,13 +136,13 @@ def test_the_value_of_a_batch_handler_is_reported(
     assert "the value that the handler of `lost.batch` returns is dropped" in caplog.text
 
 
-@pytest.mark.parametrize(("choice", "warnings"), [(None, 1), (False, 0)])
+@pytest.mark.parametrize(("options", "warnings"), [({}, 1), ({"store_outputs": False}, 0)])
 async def test_a_worker_over_http_warns_once_of_values_unless_it_is_told_to_drop_them(
-    server: Server, caplog: pytest.LogCaptureFixture, choice: bool | None, warnings: int
+    server: Server, caplog: pytest.LogCaptureFixture, options: dict[str, Any], warnings: int
 ) -> None:
     kind = f"lost.pulled{warnings}"
     jobs = enqueue(server, kind, [1, 2])
-    worker = Worker(server.url, token=server.token, store_outputs=choice)
+    worker = Worker(server.url, token=server.token, **options)
     worker.job(kind)(lambda job: job.arguments)
 
     async with serving(worker):
@@ -150,7 +151,7 @@ async def test_a_worker_over_http_warns_once_of_values_unless_it_is_told_to_drop
 
 
 def test_the_status_and_the_error_of_a_job_say_why_it_has_ended(app: App, server: Server) -> None:
-    late = app.job("lost.late")(lambda job: None)
+    late: JobKind[Any, Any] = app.job("lost.late")(lambda job: None)
     app.declare(migrate=False)
     year = datetime(2090, 1, 1, tzinfo=UTC)
     waiting = late.enqueue(server.db, {}, run_at=year, expires_after=timedelta(hours=1)).id

@@ -16,7 +16,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import partial
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal, TypeVar, cast
 
 from .._base.duration import DAY, HOUR, Duration, seconds
 from .._base.errors import RejectedError, invalid
@@ -53,6 +53,16 @@ class Fallback(int):
 
 # Servers before 0.2 do not send the timeout of a subscription.
 SUBSCRIPTION_TIMEOUT = Fallback(60)
+
+
+class Unchosen(int):
+    """A default of False that can be told apart from a False that the caller has chosen."""
+
+    def __repr__(self) -> str:
+        return "False"
+
+
+UNCHOSEN = cast("bool", Unchosen())
 
 
 def own_timeout(timeout: Duration) -> float | None:
@@ -146,7 +156,7 @@ class Worker:
         grace: Duration = 20,
         parse_float: Callable[[str], object] = exact_float,
         stuck_after: Duration = 600,
-        store_outputs: bool | None = None,
+        store_outputs: bool = UNCHOSEN,
         name: str | None = None,
     ) -> None:
         url = url or os.environ.get("POSTRIDER_URL") or "http://127.0.0.1:8340"
@@ -542,7 +552,7 @@ class Worker:
             call.warn_of_dropped_output(BATCH_HAS_NO_OUTPUT)
         elif self._stores_outputs:
             return loads(call.output_json(DEFAULT_CODEC), parse_float=Decimal)
-        elif self._stores_outputs is None:
+        elif self._stores_outputs is UNCHOSEN:
             call.warn_of_dropped_output("set `store_outputs` to True, or to False if that is meant")
         return None
 
