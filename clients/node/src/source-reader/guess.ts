@@ -28,10 +28,12 @@ export function shouldLeave(
     rules.warn(`the \`catch\` around ${place} ${fate}. ${ADVICE}`, `${place} ${fate}`);
   }
 
-  const why = "since its source cannot be read, as under tsx";
-  for (const place of unread) {
+  // Under tsx this holds for every function, so a process names only the first.
+  const [place] = unread;
+  if (place !== undefined) {
+    const why = "as in all code whose source cannot be read, such as under tsx";
     const problem = `any \`catch\` of ${place} gets the error ${halt.name}, ${why}`;
-    rules.warn(`${problem}. ${ADVICE}`, problem);
+    rules.warn(`${problem}. ${ADVICE}`, why);
   }
 
   return isLeft;
