@@ -96,7 +96,9 @@ function signature(item: string, call: ts.Signature): void {
 function properties(item: string, type: ts.Type, isInput: boolean): void {
   provides.push([item, "exists"]);
   for (const property of type.getProperties().filter(isPublic)) {
-    const [name, of] = [`${item}.${property.name}`, checker.getTypeOfSymbol(property)];
+    // The name of a symbol's property ends in a number, which differs in each compilation.
+    const name = `${item}.${property.name.replace(/@\d+$/, "")}`;
+    const of = checker.getTypeOfSymbol(property);
     const isOptional = property.flags & ts.SymbolFlags.Optional;
     if (isInput && !isOptional) requires.push([item, `needs ${property.name}`]);
     provides.push([name, "exists"]);

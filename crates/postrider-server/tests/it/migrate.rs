@@ -35,6 +35,7 @@ async fn catalog(client: &Client, schema: &str) -> BTreeSet<String> {
     let named = |line: &str| {
         line.replace("_job_history_batches", "_id_idx")
             .replace("_job_history_of_key", "_key_tenant_idx")
+            .replace("_job_failed", "_subscription_id_id_idx1")
     };
     let mut found: BTreeSet<String> = rows.iter().map(|row| named(row.get(0))).collect();
     assert!(found.len() > 100, "the catalog is not read: {found:?}");

@@ -29,6 +29,7 @@ async fn applied(schema: &Schema) -> HashSet<String> {
 async fn objects(client: &Client, schema: &Schema) -> HashSet<String> {
     let all = catalog(client, schema).await.into_iter();
     let all = all.map(|line| line.replace("_job_history_batches", "_id_idx"));
+    let all = all.map(|line| line.replace("_job_failed", "_subscription_id_id_idx1"));
     all.map(|line| line.replace("_job_history_of_key", "_key_tenant_idx")).collect()
 }
 

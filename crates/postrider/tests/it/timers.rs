@@ -57,11 +57,15 @@ async fn a_write_sets_moves_or_cancels_the_job_of_its_row() {
     ];
     assert_follows(&fixture, &steps).await;
 
-    // The first job was moved, not replaced.
+    // The first job has followed its time, and only the new tenant has replaced it.
     let first = "select concat_ws(' ', arguments, headers ->> 'postrider-timer', ended_because,
         last_error) from postrider.job_history where id = 1";
-    let expected = r#"{"id": 1} 2090-02-02T00:00:00+00:00 obsolete its row has changed"#;
+    let expected = r#"{"id": 1} 2090-02-02T00:00:00+00:00 replaced its row has changed"#;
     assert_eq!(fixture.texts(first).await, [expected]);
+
+    let deleted = "select distinct ended_because::text from postrider.job_history
+        where last_error = 'its row was deleted'";
+    assert_eq!(fixture.texts(deleted).await, ["obsolete"]);
 }
 
 #[tokio::test]

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use postrider::Job;
 use postrider::admin::Erasure;
+use postrider::{Job, Kind, Outcome};
 use serde_json::{Value, json};
 
 use super::changes::{A_DAY, ENQUEUE, NOTHING, charges, steps};
@@ -91,11 +91,12 @@ async fn a_worker_that_continues_after_a_rollback_leaves_a_job_to_a_running_newe
     // The newer worker's only slot is taken, so the job is left for the older one to claim.
     let busy = async |job: Job<Value>| {
         job.stop_requested().await;
-        Err("interrupted".into())
+        Outcome::Done(None)
     };
-    let newer = fixture.worker(kind().version(2), busy).queue("default", 1);
+    let newer = fixture.worker(kind().version(2), charges).queue("default", 1);
+    let newer = newer.handle(Kind::named("busy").unwrap(), busy);
     let newer = newer.drain_limit(Duration::from_millis(1)).start().await.unwrap();
-    fixture.sql(ENQUEUE).await;
+    fixture.sql("select enqueue('busy')").await;
     fixture.wait_count("select count(*) from job where state = 'running'", 1).await;
     fixture.sql("select advance_time('2 hours')").await;
 
