@@ -290,7 +290,7 @@ fn row(frame: &Frame, job: &JobSummary, data: &PageData) -> [Markup; 5] {
         html! {
             (preview::view(job, data.arguments.get(&job.id).map(String::as_str)))
             @if let Some(error) = job.unresolved_error() {
-                span .sub .bad-text[reason.is_none_or(EndReason::is_failure)] {
+                span .sub .bad-text .soft[reason.is_some_and(|it| !it.is_failure())] {
                     (display::error_line(error, 140)) }
             }
         },
