@@ -10,7 +10,7 @@ use postrider::admin::{
     ListedState, NearMiss, Page, Retried, RetryPreview, StateCount, Waiting, WithReason,
 };
 use postrider::fields::Given;
-use postrider::{Awaited, Enqueued, Invalid, JobRequest, JobState, LogPage};
+use postrider::{Awaited, Enqueued, Invalid, JobRequest, JobState, LogPage, log_rarely};
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
@@ -287,7 +287,33 @@ async fn counts(
         Some(true) => admin.job_counts_for_workers(subscription, queue).await?,
         Some(false) | None => admin.job_counts(subscription, queue).await?,
     };
+
+    if counts.iter().all(|count| count.jobs.at_least == 0) {
+        warn_of_unknown_names(&caller, subscription, queue).await?;
+    }
     Ok(Json(counts))
+}
+
+/// Logs a name that nothing has, because an autoscaler with a typo in its query stops all workers.
+/// The request still succeeds, since a worker that has never run may declare that name later.
+async fn warn_of_unknown_names(
+    caller: &As<Viewer>,
+    subscription: Option<&str>,
+    queue: Option<&str>,
+) -> Result<(), Problem> {
+    let admin = caller.redacted();
+
+    if let Some(name) = subscription
+        && admin.subscription(name).await?.is_none()
+    {
+        log_rarely!(warn, cause = "", ?name, "asked for the counts of an unknown subscription");
+    }
+    if let Some(name) = queue
+        && admin.queues().await?.iter().all(|known| known.name != name)
+    {
+        log_rarely!(warn, cause = "", ?name, "asked for the counts of a queue that nothing uses");
+    }
+    Ok(())
 }
 
 /// Explain what a job is waiting for, and until when

@@ -163,6 +163,22 @@ async fn webhooks_are_no_work_for_workers() {
     }
 }
 
+#[tokio::test]
+async fn the_counts_of_a_misspelled_name_are_zero_with_a_warning() {
+    let served = Served::start().await;
+    served.program.ok(&["jobs", "declare", "mail"]).await;
+
+    let count = async |queue: &str| served.program.ok(&["jobs", "counts", "--queue", queue]).await;
+    assert_eq!(count("default").await.err, "");
+    count("defualt").await.complains("nothing uses the queue `defualt`");
+
+    for query in ["queue=default", "subscription=mail", "queue=defualt", "subscription=mial"] {
+        assert!(served.get(&format!("/v1/jobs/counts?{query}"), "").await.status().is_success());
+    }
+    assert!(served.running.wait_for("a queue that nothing uses").await.contains("defualt"));
+    assert!(served.running.wait_for("an unknown subscription").await.contains("mial"));
+}
+
 /// Starts a server with the pulled kinds `k100` to `k300`.
 async fn with_201_kinds() -> Served {
     let served = Served::start().await;

@@ -14,7 +14,7 @@ use super::{WithWait, further_reason, parse_id, state_word, tries};
 use crate::cli::context::Context;
 use crate::cli::events::parse_since;
 use crate::cli::failure::Failure;
-use crate::cli::output::{Output, Table, error_line, short, time};
+use crate::cli::output::{Output, Table, error_line, safe, short, time};
 
 /// The maximum number of jobs that one search reads.
 const SCAN_MAX: i64 = 200_000;
@@ -281,6 +281,11 @@ pub(super) async fn counts(args: CountArgs, context: &Context) -> Result<ExitCod
     };
     if counts.iter().all(|count| count.jobs.at_least == 0) {
         check_name(&admin, subscription).await?;
+        if let Some(name) = queue
+            && admin.queues().await?.iter().all(|known| known.name != name)
+        {
+            eprintln!("note: nothing uses the queue `{}`; see: postrider queues list", safe(name));
+        }
     }
 
     context.output.print(&counts, |counts| {
