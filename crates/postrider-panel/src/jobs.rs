@@ -23,7 +23,7 @@ use time::OffsetDateTime;
 
 use super::frame::{Frame, Section};
 use super::parts::{
-    Table, address, empty_state, field, pager, scan_note, state, state_as, state_tab, time,
+    Table, address, counted_tab, empty_state, field, pager, scan_note, state, state_as, time,
 };
 use super::query::PageQuery;
 use super::{bulk, display};
@@ -200,7 +200,10 @@ fn view(frame: &Frame, params: &Params, data: &PageData) -> Markup {
             "waiting" => count.waiting,
             _ => (count.state.as_str() == word).then_some(count.jobs),
         });
-        state_tab(&params.address(word, ""), name, params.state == word, count)
+        // Jobs that have expired or were skipped are discarded too, but they are no trouble.
+        let mut failed = data.counts.iter().filter_map(|count| count.failed);
+        let is_bad = word == "discarded" && failed.any(|jobs| jobs.at_least > 0);
+        counted_tab(&params.address(word, ""), name, params.state == word, count, is_bad)
     };
     html! {
         div .top {

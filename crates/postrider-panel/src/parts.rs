@@ -257,9 +257,20 @@ pub(super) fn scan_note<T>(found: &Page<T>, limit: i64) -> &'static str {
     }
 }
 
-/// Renders the tab of a state. A count that stopped before it found anything is left out.
+/// Renders the tab of a state.
 pub(super) fn state_tab(url: &str, name: &str, is_current: bool, count: Option<Count>) -> Markup {
     let is_bad = matches!(name, "discarded" | "failed" | "poisoned");
+    counted_tab(url, name, is_current, count, is_bad)
+}
+
+/// Renders a tab. A count that stopped before it found anything is left out.
+pub(super) fn counted_tab(
+    url: &str,
+    name: &str,
+    is_current: bool,
+    count: Option<Count>,
+    is_bad: bool,
+) -> Markup {
     html! { li { a href=(url) aria-current=[is_current.then_some("page")] {
         (name)
         @if let Some(count) = count.filter(|count| count.exact || count.at_least > 0) {

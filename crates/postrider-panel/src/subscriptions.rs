@@ -175,8 +175,7 @@ fn jobs_path(name: &str, state: &str) -> String {
 fn tiles(info: &SubscriptionInfo, counts: &JobTotals, completed: &Markup) -> Markup {
     let name = &info.declared.name;
     let tile = |title: &str, view: JobView, jobs: Count| {
-        let is_bad = view == JobView::Discarded && jobs.at_least > 0;
-        html! { div .paper { dt { (title) } dd { span .big .bad-text[is_bad] {
+        html! { div .paper { dt { (title) } dd { span .big {
             a href=(jobs_path(name, view.as_str())) { (display::count(jobs)) }
         } } } }
     };

@@ -75,3 +75,13 @@ async fn only_its_id_retries_an_expired_job_and_that_warns() {
     let retried = program.ok(&["jobs", "retry", "2"]).await;
     retried.says("job 2 is pending again").complains("the deadline of this job has passed");
 }
+
+#[tokio::test]
+async fn the_count_of_discarded_jobs_is_red_only_while_one_has_failed() {
+    let served = with_ended_jobs().await;
+    let is_red = async || text(&served, "/jobs").await.contains("count bad-text");
+    assert!(is_red().await);
+
+    served.program.ok(&["jobs", "bulk", "purge", "--id", "1"]).await;
+    assert!(!is_red().await);
+}
