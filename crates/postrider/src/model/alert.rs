@@ -62,7 +62,9 @@ impl AlertCause {
             Self::Backlog | Self::OldBacklog => {
                 "check that a relay is running and read its log; add relays to share the work"
             }
-            Self::PoisonedEvents => "check each event's error, then requeue or skip it",
+            Self::PoisonedEvents => {
+                "check each event's error, fix the cause, then requeue or skip it"
+            }
             Self::DiscardedJobs => "check the jobs' errors, fix the cause, then retry them",
             Self::DisabledEndpoint => {
                 "contact its owner, then enable it and redeliver the missed events, or delete it"
@@ -72,7 +74,10 @@ impl AlertCause {
             Self::NotificationQueue => {
                 "end the listening session that is stuck in a transaction: see `postrider doctor`"
             }
-            Self::PinnedEvents => "resolve the poisoned events and unfinished jobs that pin them",
+            Self::PinnedEvents => {
+                "requeue or skip those that are poisoned; deliver the waiting events, or cancel \
+                 and purge their jobs; or lengthen their retention"
+            }
         }
     }
 }

@@ -16,6 +16,10 @@ use super::duration::duration;
 use super::subscription::SubscriptionInfo;
 use super::timer::timer_kind;
 
+/// The fix for a move that holds its tenant's work. Repeating it as it was may only hold it again.
+pub(crate) const UNFINISHED_MOVE_ADVICE: &str = "unless it is running, repeat `postrider tenants \
+    move` with its --run, with --switched if the application has switched, or else with --cancel";
+
 /// What is wrong. Released variants keep their order, so it is not quite the order of urgency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -156,8 +160,8 @@ impl ConcernKind {
     pub(crate) fn advice(self, details: &Map<String, Value>) -> &'static str {
         match self {
             Self::DiscardedJobs if details.contains_key("parent_moved_on") => {
-                "check the jobs' errors and fix the cause; leave the children whose parent has \
-                 moved on, because it may have compensated for them"
+                "check the jobs' errors and fix the cause; purge the children whose parent has \
+                 moved on, and do not retry them, because it may have compensated for them"
             }
             Self::DiscardedJobs if details.contains_key("out_of_order") => {
                 "check the jobs' errors and fix the cause; their keys have gone on, so retry only \
@@ -183,9 +187,13 @@ impl ConcernKind {
             Self::UnfinishedSnapshot => "read what its command waits for, or repeat it to go on",
             Self::UnservedDatabase => "remove the cause, or correct the fleet's list",
             Self::DatabaseAlerts => "see the alerts of that database",
-            Self::UnfinishedMove => "unless it is running, repeat `postrider tenants move`",
+            Self::UnfinishedMove => UNFINISHED_MOVE_ADVICE,
             Self::UnfinishedErasure => "repeat it with the same selection",
-            Self::UnhandledJobs => "start a worker for these jobs, or pause or cancel them",
+            Self::UnhandledJobs => match details.get("waits_for").and_then(Value::as_str) {
+                Some("pull") => "start a client that pulls these jobs, or pause or cancel them",
+                Some("webhooks") => "start `postrider serve` with the master key",
+                _ => "start a worker for these jobs, or pause or cancel them",
+            },
             Self::HeldKeys => "fix the cause, then retry or skip the job",
             Self::FailingJobs => "fix the cause before the jobs run out of attempts",
             Self::UnreachableSink => {

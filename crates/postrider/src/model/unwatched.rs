@@ -22,7 +22,10 @@ impl UnwatchedCondition {
 
     pub(crate) fn advice(&self) -> &'static str {
         match self.template {
-            Some(_) => "give the condition and the watch the same subject",
+            Some(_) => {
+                "give the condition and the watch the same subject. A waiting job keeps its own, \
+                 so to check it again: postrider watch TABLE TYPE SUBJECT --snapshot"
+            }
             None => {
                 "watch the table that the condition reads, and check the waiting jobs again: \
                  postrider watch TABLE TYPE SUBJECT --snapshot"

@@ -31,6 +31,8 @@ pub(crate) struct ServerInfo {
     pub(crate) port: Option<i32>,
     pub(crate) notification_queue_usage: f64,
     pub(crate) role: String,
+    /// The role's name as a statement needs it.
+    pub(crate) quoted_role: String,
     /// Whether this role can see the sessions of other roles.
     pub(crate) sees_all_sessions: bool,
 }
@@ -121,6 +123,8 @@ pub(crate) struct PartitionInfo {
     /// The days ahead up to the first one without a partition.
     pub(crate) days_covered: i32,
     pub(crate) in_default: Count,
+    /// Whether events that have outlasted their retention are among those rows.
+    pub(crate) has_expired: bool,
 }
 
 /// A session, transaction, slot or standby that holds back the vacuum horizon.
@@ -185,6 +189,7 @@ impl Store {
             port: row.try_get("port")?,
             notification_queue_usage: row.try_get("notification_queue_usage")?,
             role: row.try_get("role")?,
+            quoted_role: row.try_get("quoted_role")?,
             sees_all_sessions: row.try_get("sees_all_sessions")?,
         })
     }
@@ -289,6 +294,7 @@ impl Store {
                     days_ahead: row.try_get("days_ahead")?,
                     days_covered: row.try_get("days_covered")?,
                     in_default: Count::of(row.try_get("in_default")?),
+                    has_expired: row.try_get("has_expired")?,
                 })
             })
             .collect()

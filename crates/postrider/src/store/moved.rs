@@ -2,6 +2,7 @@
 //! to other nodes; see `sql/functions/moved.sql`.
 
 use super::Store;
+use crate::model::attention::UNFINISHED_MOVE_ADVICE;
 use crate::sql;
 use crate::{Error, ErrorKind};
 
@@ -67,7 +68,7 @@ impl Store {
                 "tenant" | "tenant_late" => MoveFault {
                     check: "tenant move",
                     found: format!("work is held for the unfinished move of {names}"),
-                    advice: "unless it is running, repeat `postrider tenants move`".to_owned(),
+                    advice: UNFINISHED_MOVE_ADVICE.to_owned(),
                     is_warning: fault == "tenant",
                     ..MoveFault::default()
                 },

@@ -5,7 +5,8 @@
 --   :count_max  bigint  where a count stops; it is one higher if there are more
 --
 -- One row per table. `days_ahead` counts to the last partition, and is -1 if there is none.
--- `days_covered` counts only to the first gap, and is -1 if today's is missing.
+-- `days_covered` counts only to the first gap, and is -1 if today's is missing. `has_expired` says
+-- whether some of the rows are events that have outlasted their retention.
 with
 -- The events that a discarded or suspended job may need again.
 again as (
@@ -28,7 +29,12 @@ select p.parent,
       not in (select o.day from {schema}.partitions_of(p.parent) o where o.day is not null)
       or n = 1000
   ) as days_covered,
-  max(p.in_default) as in_default
+  max(p.in_default) as in_default,
+  p.parent = 'event' and exists (
+    select from (select * from {schema}.event_default limit :count_max) e
+    where e.occurred_at < clock_timestamp() - {schema}.retention_of(e.type)
+      and not exists (select from again a where a.seq = e.seq and a.occurred_at = e.occurred_at)
+  ) as has_expired
 from (
   values (
     'event',

@@ -12,5 +12,5 @@ select current_setting('server_version') as version,
   ) as read_only,
   clock_timestamp() as now, inet_server_port() as port,
   pg_notification_queue_usage() as notification_queue_usage,
-  current_user::text as role,
+  current_user::text as role, quote_ident(current_user) as quoted_role,
   pg_has_role('pg_read_all_stats', 'usage') as sees_all_sessions

@@ -18,13 +18,17 @@ const CHECKS: [(&str, &[ConcernKind], &str); 11] = [
         &[ConcernKind::RefusedEvents, ConcernKind::UnmeasuredBacklog],
         "no backlog limit refuses events",
     ),
-    ("handlers", &[ConcernKind::UnhandledJobs], "no jobs are waiting for a missing handler"),
+    ("handlers", &[ConcernKind::UnhandledJobs], "no unpaused jobs wait for a missing handler"),
     (
         "jobs",
         &[ConcernKind::DiscardedJobs, ConcernKind::FailingJobs],
         "no discarded or repeatedly failing jobs to report",
     ),
-    ("held keys", &[ConcernKind::HeldKeys], "no key is held by a failed job"),
+    (
+        "held keys",
+        &[ConcernKind::HeldKeys],
+        "no key of an unpaused subscription is held by a failed job",
+    ),
     ("held jobs", &[ConcernKind::HeldJobs], ""),
     ("wait cycles", &[ConcernKind::WaitCycle], ""),
     (

@@ -1,9 +1,11 @@
 //! Checks of processes, the event backlog, subscriptions and sinks.
 
 use super::{Finding, short_list};
+use crate::Schema;
 use crate::admin::reserved::is_reserved;
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::duration::duration;
+use crate::model::retention::DAY_MS;
 use crate::model::subscription::SubscriptionInfo;
 use crate::store::{Backlog, Memory, Outage, SessionInfo, SessionState};
 
@@ -82,7 +84,8 @@ pub(super) fn lost_processes(sessions: &[SessionInfo]) -> Finding {
         duration(last.over_ms)
     );
     let advice = "check for kills, lack of memory, or an outage longer than the lease; `postrider \
-                  jobs list --state discarded` shows whether a job was the cause";
+                  jobs list --state discarded` shows whether a job was the cause; this warning \
+                  ends an hour after the last loss";
 
     Finding::warning("lost processes", found, advice)
         .number("lost", lost.len())
@@ -117,7 +120,8 @@ pub(super) fn failing(backlog: &Backlog) -> Finding {
         _ => Finding::warning(
             "failing",
             format!("events whose fan-out failed and will be retried: {}", backlog.failing),
-            "see: postrider events list --state failing",
+            "fix what their errors name, before the events are poisoned; see: postrider events \
+             list --state failing",
         ),
     };
     finding.number("failing", count)
@@ -130,14 +134,14 @@ pub(super) fn poisoned(backlog: &Backlog) -> Finding {
         _ => Finding::problem(
             "poisoned",
             format!("poisoned events (fan-out failed too often): {}", backlog.poisoned),
-            "see: postrider events list --state poisoned; then requeue or skip each",
+            "see: postrider events list --state poisoned; fix the cause, then requeue or skip each",
         ),
     };
     finding.number("poisoned", count)
 }
 
 /// Checks that the inbox retention covers the oldest event that may still be delivered.
-pub(super) fn inbox(memory: Memory, backlog: &Backlog) -> Finding {
+pub(super) fn inbox(memory: Memory, backlog: &Backlog, schema: &Schema) -> Finding {
     let mut lead = format!("retention is {};", duration(memory.remembered_ms));
     if memory.is_partial {
         lead.push_str(&format!(" only the first {COUNT_MAX} jobs were read, and among them"));
@@ -152,8 +156,13 @@ pub(super) fn inbox(memory: Memory, backlog: &Backlog) -> Finding {
     let finding = if age < memory.remembered_ms / 10 * 9 {
         Finding::ok("inbox", found)
     } else {
-        let advice = "consumers reject events older than the retention: raise inbox_retention in \
-                      the settings, or deliver or discard the waiting events";
+        let days = 2 * age / DAY_MS + 1;
+        let advice = format!(
+            "consumers reject events older than the retention: deliver the waiting events, or \
+             cancel and purge their jobs; or as the schema's owner, run: update {}.setting set \
+             inbox_retention = '{days} days'",
+            schema.quoted()
+        );
         Finding::warning("inbox", found, advice)
     };
 

@@ -14,7 +14,8 @@ pub(super) fn pulled_types(both: &[(String, String)]) -> Option<Finding> {
     let types: Vec<String> = both.iter().map(|(name, by)| format!("{name} (to {by})")).collect();
     let found =
         format!("pulled types that webhook endpoints receive too: {}", short_list(&types, ", "));
-    let advice = "if your own worker pulls them, give its subscription the sink `handler` and its \
-                  token --handles; then declare with --internal what customers must not see";
+    let advice = "if your own worker pulls them, give its subscription the sink `handler`, in code \
+                  or in a plan file, and its token --handles; then declare with --internal what \
+                  customers must not see";
     (!types.is_empty()).then(|| Finding::warning("exposure", found, advice))
 }

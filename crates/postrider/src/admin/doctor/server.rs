@@ -198,8 +198,10 @@ fn describe_holder(holder: &OldSnapshot) -> (String, String) {
         }
         "prepared" => {
             let quoted = name.replace('\'', "''");
-            let advice =
-                format!("in its database: commit prepared '{quoted}' or rollback prepared");
+            let advice = format!(
+                "find out how its coordinator has decided, and then in its database: commit \
+                 prepared '{quoted}', or: rollback prepared '{quoted}'"
+            );
             (format!("prepared transaction {name} ({detail})"), advice)
         }
         "slot" => {
@@ -227,7 +229,8 @@ pub(super) fn visibility(info: &ServerInfo) -> Finding {
     }
     let role = &info.role;
     let found = format!("{role} cannot see the sessions or long transactions of other roles");
-    Finding::warning("sight", found, format!("as a superuser: grant pg_monitor to {role}"))
+    let advice = format!("as a superuser: grant pg_monitor to {}", info.quoted_role);
+    Finding::warning("sight", found, advice)
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ const JOBS_MAX: i64 = 1_000;
 
 const ADVICE: &str = "see which step with: postrider jobs show ID, and make up for its work; then \
     await the step in the handler, or in Python and Node set `strict`, which retries such a job. \
-    This warning ends when these jobs leave the history, by default after a day";
+    This warning ends when you purge these jobs or they leave the history, by default after a day";
 
 /// Returns one warning if the history has such jobs.
 pub(super) async fn completed_without(admin: &Admin) -> Result<Option<Finding>, Error> {

@@ -138,13 +138,17 @@ pub(super) fn default_partitions(tables: &[PartitionInfo]) -> Finding {
     let listed: Vec<String> =
         non_empty.iter().map(|table| format!("{}: {}", table.table, table.in_default)).collect();
 
+    let found = format!("contain rows of {}", listed.join(", "));
     let finding = if non_empty.is_empty() {
         Finding::ok("default partitions", "empty")
+    } else if tables.iter().any(|table| table.has_expired) {
+        let advice = "an engine deletes expired events, unless they are owed, are poisoned or have \
+                      a job: deliver the waiting events, or cancel and purge their jobs, or \
+                      lengthen their retention";
+        Finding::warning("default partitions", format!("{found}; some have expired"), advice)
     } else {
-        let found = format!("contain rows of {}", listed.join(", "));
-        let advice = "this is expected for retained events (owed, poisoned, unfinished); any \
-                      other row means that partitions were created too late";
-        Finding::warning("default partitions", found, advice)
+        // Such rows came before their partition. They do no harm, and nobody could remove them.
+        Finding::ok("default partitions", format!("{found}, until their retention ends"))
     };
 
     finding.number("rows", rows)
