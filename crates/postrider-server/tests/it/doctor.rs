@@ -251,6 +251,7 @@ async fn a_wrong_clock_is_a_warning_with_its_direction() {
         let ms = findings(&report, "clock")[0]["numbers"]["difference_ms"].as_i64().unwrap();
         assert!((290_000..=300_000).contains(&ms), "{ms}");
     }
+    expect(&examine(&program).await, "clock", "ok", &[]);
 }
 
 #[tokio::test]
@@ -668,6 +669,9 @@ async fn settings_with_which_the_server_would_not_start_are_a_warning() {
         let report = examine_with(&program.db.url(), variable, value).await;
         expect(&report, "settings", "warning", &["would not start"]);
     }
+
+    let corrected = examine_with(&program.db.url(), "POSTRIDER_POOL_SIZE", "8").await;
+    assert!(findings(&corrected, "settings").is_empty());
 }
 
 #[tokio::test]

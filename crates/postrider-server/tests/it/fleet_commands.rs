@@ -170,6 +170,14 @@ async fn doctor_names_the_databases_whose_declarations_differ() {
     }
     assert_eq!(out.matches("  declarations").count(), 4, "{out}");
     assert_eq!(out.matches("no engine is running").count(), 1, "{out}");
+
+    let differing = "[types.extra]\n[retention]\n'**' = '7d'\n";
+    fleet.write("plan.toml", &[MAIL, WATCH, differing].concat());
+    fleet.run("apply plan.toml").await.code(0);
+    let copied = "update postrider.setting set inbox_retention = '30 days'";
+    fleet.bolt.client.batch_execute(copied).await.unwrap();
+    let out = fleet.run("doctor").await.out;
+    assert!(!out.contains("  declarations"), "{out}");
 }
 
 #[tokio::test]

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on may say so by panicking")]
 
 mod administration;
+mod advice;
 mod alerts;
 mod api;
 mod api_conformance;

@@ -3,10 +3,11 @@
 //! events are handled without writer notifications and that the doctor shows queue usage.
 
 use postrider::Schema;
-use postrider::admin::{Level, Limits};
+use postrider::admin::{ConcernKind, Level, Limits};
 use postrider_embedded::{PrivateServer, ServerOptions, find_binaries};
+use postrider_testkit::wait_until;
 
-use crate::fixture::{Fixture, event_type};
+use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::notifications::Ear;
 use crate::support::{Seen, eager};
 use crate::wake_lock::held;
@@ -102,7 +103,7 @@ async fn with_a_full_queue_writers_and_the_engine_go_on_and_the_doctor_warned_be
     let engine = fixture.whole_engine().declare(event_type("a.b"));
     let engine = engine.subscribe(eager("s", &["a.b"], 3), seen.handler()).start().await.unwrap();
     let leader = held(&fixture, "duty").await;
-    let _stray = stray(&fixture).await;
+    let stuck = stray(&fixture).await;
     fill(&fixture, 0.3).await;
     assert_eq!(examined(&fixture).await.0, Level::Warning);
     fill(&fixture, 1.0).await;
@@ -116,5 +117,19 @@ async fn with_a_full_queue_writers_and_the_engine_go_on_and_the_doctor_warned_be
         held(&fixture, "bell").await;
     }
     assert_eq!(held(&fixture, "duty").await, leader, "the relay kept its connection");
+
+    // The advice of the doctor and of the alert is to end that session.
+    let admin = fixture.admin().await;
+    let is_concern = async || {
+        let concerns = admin.attention().await.unwrap().items;
+        concerns.iter().any(|concern| concern.kind == ConcernKind::NotificationQueue)
+    };
+    assert!(is_concern().await);
+    drop(stuck);
+    wait_until("the queue is empty again", PATIENCE, async || {
+        let (level, found) = examined(&fixture).await;
+        (level == Level::Ok && !is_concern().await).then_some(()).ok_or(found)
+    })
+    .await;
     engine.shutdown().await;
 }

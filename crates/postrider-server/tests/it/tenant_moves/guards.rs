@@ -106,3 +106,26 @@ async fn a_source_moves_with_its_secret_and_its_old_address_says_where_to() {
     pair.ok("tenants move acme --to main --run true").await;
     assert_eq!(pair.main.count(sources).await, 0, "a deleted source does not return");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_held_move_is_reported_until_it_is_finished_or_cancelled_as_advised() {
+    let pair = Pair::new().await;
+    sql(&pair.main, "select postrider.enqueue('later', tenant => 'acme')").await;
+
+    for flag in ["--cancel", "--switched"] {
+        pair.ok(MOVE).await;
+        for command in ["doctor", "alerts list"] {
+            let report = pair.main.run(&Vec::from_iter(command.split(' '))).await;
+            report.says("held for").says(flag);
+        }
+
+        pair.move_with(flag).await.code(0);
+        for program in [&pair.main, &pair.new] {
+            for command in [&["doctor"][..], &["alerts", "list"]] {
+                let report = program.run(command).await;
+                assert!(!report.out.contains("held for"), "{report:?}");
+            }
+            program.ok(&["check"]).await;
+        }
+    }
+}
