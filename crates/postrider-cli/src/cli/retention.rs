@@ -36,8 +36,11 @@ const DELETE_HELP: &str = "\
 The rule's types then follow another rule or the default. Events that are older
 than that retention are deleted within minutes.
 
-Example:
+Examples:
+  postrider retention delete 'order.**' --dry-run    show which types would expire sooner
   postrider retention delete 'order.**'";
+
+const DRY_RUN: &str = "dry run: nothing was changed";
 
 /// Subcommands of `retention`.
 #[derive(Debug, clap::Subcommand)]
@@ -64,6 +67,9 @@ pub(super) enum Command {
         /// The rule's type or glob.
         #[arg(value_parser = glob)]
         glob: Glob,
+        /// Show which types would be kept for a shorter time, without changing anything.
+        #[arg(long)]
+        dry_run: bool,
     },
 }
 
@@ -84,7 +90,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
             let retention = admin.estimate_retention(&[(glob.clone(), time)]).await?;
             let result = if dry_run { None } else { Some(admin.set_retention(&glob, time).await?) };
             let done = match result {
-                None => "dry run: nothing was changed".to_owned(),
+                None => DRY_RUN.to_owned(),
                 Some(RetentionSet::Created) => format!("created {glob}"),
                 Some(RetentionSet::Unchanged) => format!("unchanged {glob}"),
                 Some(_) => format!("updated {glob}"),
@@ -94,10 +100,20 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
                 format!("{done}\n\n{}", render(&outcome.retention, output))
             })?;
         }
-        Command::Delete { glob } => {
-            admin.delete_retention(&glob).await?;
-            let deleted = json!({ "glob": glob.as_str(), "result": "deleted" });
-            output.print(&deleted, |_| format!("deleted {glob}"))?;
+        Command::Delete { glob, dry_run } => {
+            let warnings = admin.retention_losses(&[], std::slice::from_ref(&glob)).await?;
+            let (result, done) = if dry_run {
+                (None, DRY_RUN.to_owned())
+            } else {
+                admin.delete_retention(&glob).await?;
+                (Some("deleted"), format!("deleted {glob}"))
+            };
+
+            for warning in &warnings {
+                eprintln!("warning: {warning}");
+            }
+            let outcome = json!({ "glob": glob.as_str(), "result": result, "warnings": warnings });
+            output.print(&outcome, |_| done)?;
         }
     }
     Ok(ExitCode::SUCCESS)

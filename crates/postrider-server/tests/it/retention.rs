@@ -66,3 +66,28 @@ async fn the_api_and_the_panel_preview_set_and_delete_rules_with_an_audit_entry(
     let audited = "select count(*) from postrider.audit where action like 'retention.%'";
     assert_eq!(served.program.count(audited).await, 4);
 }
+
+#[tokio::test]
+async fn a_change_that_lets_stored_events_expire_sooner_says_so() {
+    let program = Program::migrated().await;
+    program.ok(&["types", "declare", "order.paid", "page.viewed"]).await;
+    let path = std::env::temp_dir().join(format!("{}.toml", program.db.name()));
+    let file = path.to_str().unwrap();
+    std::fs::write(file, "[retention]\n'order.*' = '180d'").unwrap();
+    assert_eq!(program.ok(&["apply", file]).await.err, "", "a longer retention loses nothing");
+
+    let loss = "of order.paid drops from 180d to 7d";
+    program.ok(&["retention", "set", "order.*", "7d", "--dry-run"]).await.says(loss);
+    program.ok(&["retention", "delete", "order.*", "--dry-run"]).await.complains(loss);
+    program.run(&["retention", "delete", "typo", "--dry-run"]).await.code(1);
+    for (text, start) in [("[retention]\n'order.*' = '7d'", ""), ("", "with --delete, ")] {
+        std::fs::write(file, text).unwrap();
+        let warning = format!("warning: {start}the retention {loss}");
+        program.ok(&["plan", file]).await.complains(&warning);
+    }
+    std::fs::remove_file(file).unwrap();
+    assert_eq!(program.count(RULES).await, 1);
+
+    program.ok(&["retention", "delete", "order.*"]).await.complains(loss);
+    assert!(!program.ok(&["retention", "list"]).await.out.contains("warning"));
+}

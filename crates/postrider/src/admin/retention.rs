@@ -2,9 +2,13 @@
 //!
 //! A rule also applies to the events that are already stored, from the next round of maintenance.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use postrider_core::TypeName;
+
 use super::Admin;
+use crate::fields::format_millis;
 use crate::migrate::PARTITION_DAYS_AHEAD;
 use crate::model::duration::duration;
 use crate::model::retention::{
@@ -18,6 +22,8 @@ const RULES_MAX: i64 = 100;
 const DAYS_MAX: i64 = 3_650;
 /// The locks that a search takes for each day: `event`, `fanout` and their indexes.
 const LOCKS_PER_DAY: i64 = 5;
+/// The most types that a warning names.
+const TYPES_NAMED: usize = 5;
 
 impl Admin {
     /// Returns the retention rules with estimates of their storage.
@@ -28,7 +34,8 @@ impl Admin {
         self.estimate_retention(&[]).await
     }
 
-    /// Returns what [`Admin::retention`] would after setting these retentions. Changes nothing.
+    /// Returns what [`Admin::retention`] would after setting these retentions, with their
+    /// [losses](Admin::retention_losses) among the warnings. Changes nothing.
     ///
     /// # Errors
     /// Those of [`Admin::set_retention`].
@@ -36,19 +43,12 @@ impl Admin {
         &self,
         changes: &[(Glob, Duration)],
     ) -> Result<Retention, Error> {
-        let mut rules = self.store.retention_rules().await?;
-        for (glob, retention) in changes {
-            let new = RetentionRule::new(glob.clone(), check_retention(*retention)?);
-            rules.retain(|rule| rule.glob != *glob);
-            let before = |rule: &RetentionRule| !rule.is_default() && rule.glob < *glob;
-            rules.insert(rules.partition_point(|rule| new.is_default() || before(rule)), new);
-            if rules.len() as i64 > RULES_MAX + 1 {
-                return Err(too_many_rules());
-            }
-        }
+        let mut stored = self.store.retention_rules().await?;
+        let mut rules = changed(stored.clone(), changes)?;
 
-        for declared in self.store.types().await? {
-            if let Some(rule) = rule_of(&mut rules, &declared.name) {
+        let types = self.type_names().await?;
+        for name in &types {
+            if let Some(rule) = rule_of(&mut rules, name) {
                 rule.types += 1;
             }
         }
@@ -59,7 +59,8 @@ impl Admin {
         }
 
         let (stored_bytes, inbox_ms) = self.store.event_storage().await?;
-        let mut warnings = Vec::from_iter(self.lock_warning(&rules).await?);
+        let mut warnings = losses(&types, &mut stored, &mut rules);
+        warnings.extend(self.lock_warning(&rules).await?);
         warnings.extend(rules.iter().filter_map(|rule| warning(rule, inbox_ms)));
         Ok(Retention {
             stored_bytes,
@@ -67,6 +68,33 @@ impl Admin {
             warnings,
             rules,
         })
+    }
+
+    /// Says which types would be kept for a shorter time after setting `changes` and deleting the
+    /// rules `deleted`, in one sentence for each old and new retention. Changes nothing.
+    ///
+    /// # Errors
+    /// Those of [`Admin::set_retention`] and [`Admin::delete_retention`].
+    pub async fn retention_losses(
+        &self,
+        changes: &[(Glob, Duration)],
+        deleted: &[Glob],
+    ) -> Result<Vec<String>, Error> {
+        let mut stored = self.store.retention_rules().await?;
+        for glob in deleted {
+            check_deletable(glob)?;
+            if !stored.iter().any(|rule| rule.glob == *glob) {
+                return Err(no_rule(glob));
+            }
+        }
+
+        let kept = stored.iter().filter(|rule| !deleted.contains(&rule.glob));
+        let mut rules = changed(kept.cloned().collect(), changes)?;
+        Ok(losses(&self.type_names().await?, &mut stored, &mut rules))
+    }
+
+    async fn type_names(&self) -> Result<Vec<TypeName>, Error> {
+        Ok(self.store.types().await?.into_iter().map(|declared| declared.name).collect())
     }
 
     /// Sets how long the events of matching types are kept. The glob `**` sets the default, and
@@ -90,17 +118,10 @@ impl Admin {
     /// # Errors
     /// [`ErrorKind::NotFound`] if no rule has this glob, [`ErrorKind::Invalid`] for the default.
     pub async fn delete_retention(&self, glob: &Glob) -> Result<(), Error> {
-        if glob.as_str() == DEFAULT_GLOB {
-            let problem = "`**` is the default retention, which can be set but not deleted";
-            return Err(Invalid::new("glob", problem).into());
-        }
+        check_deletable(glob)?;
 
         let store = self.store.acting("retention.delete", format_args!("retention/{glob}"));
-        if store.delete_retention(glob).await? {
-            return Ok(());
-        }
-        let error = Error::new(ErrorKind::NotFound, format!("there is no retention rule `{glob}`"));
-        Err(error.with_hint("see: postrider retention list"))
+        if store.delete_retention(glob).await? { Ok(()) } else { Err(no_rule(glob)) }
     }
 
     /// Returns a warning if a retention needs more locks than the server has room for.
@@ -116,6 +137,63 @@ impl Admin {
             )
         }))
     }
+}
+
+/// Returns the rules with these retentions set, in the order in which they are listed.
+fn changed(
+    mut rules: Vec<RetentionRule>,
+    changes: &[(Glob, Duration)],
+) -> Result<Vec<RetentionRule>, Error> {
+    for (glob, retention) in changes {
+        let new = RetentionRule::new(glob.clone(), check_retention(*retention)?);
+        rules.retain(|rule| rule.glob != *glob);
+        let before = |rule: &RetentionRule| !rule.is_default() && rule.glob < *glob;
+        rules.insert(rules.partition_point(|rule| new.is_default() || before(rule)), new);
+        if rules.len() as i64 > RULES_MAX + 1 {
+            return Err(too_many_rules());
+        }
+    }
+    Ok(rules)
+}
+
+/// Describes the types that the `new` rules keep for a shorter time than the `old` ones.
+fn losses(types: &[TypeName], old: &mut [RetentionRule], new: &mut [RetentionRule]) -> Vec<String> {
+    let mut shortened: BTreeMap<(i64, i64), Vec<&str>> = BTreeMap::new();
+    for name in types {
+        if let (Some(old), Some(new)) = (rule_of(old, name), rule_of(new, name))
+            && new.retention_ms < old.retention_ms
+        {
+            shortened.entry((old.retention_ms, new.retention_ms)).or_default().push(name.as_str());
+        }
+    }
+
+    let describe = |((old_ms, new_ms), names): ((i64, i64), Vec<&str>)| {
+        let mut shown = names[..names.len().min(TYPES_NAMED)].join(", ");
+        if names.len() > TYPES_NAMED {
+            shown.push_str(&format!(" and {} more", names.len() - TYPES_NAMED));
+        }
+
+        let old = format_millis(old_ms);
+        let new = format_millis(new_ms);
+        format!(
+            "the retention of {shown} drops from {old} to {new}, so engines delete the stored \
+             events that are older than {new} within minutes, for good"
+        )
+    };
+    shortened.into_iter().map(describe).collect()
+}
+
+fn check_deletable(glob: &Glob) -> Result<(), Error> {
+    if glob.as_str() == DEFAULT_GLOB {
+        let problem = "`**` is the default retention, which can be set but not deleted";
+        return Err(Invalid::new("glob", problem).into());
+    }
+    Ok(())
+}
+
+fn no_rule(glob: &Glob) -> Error {
+    Error::new(ErrorKind::NotFound, format!("there is no retention rule `{glob}`"))
+        .with_hint("see: postrider retention list")
 }
 
 /// Checks a retention and returns it in milliseconds.

@@ -12,6 +12,7 @@ use super::entry::{Section, invalid_entry};
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;
+use crate::cli::fleet::note;
 
 pub(super) const SECTION: &str = "retention";
 
@@ -36,12 +37,18 @@ pub(super) async fn plan(
     instance: &Instance,
 ) -> Result<Vec<Step>, Failure> {
     let mut steps = instance.removed(SECTION, |owned| section.contains_key(&owned.name));
-    if section.is_empty() {
+    if section.is_empty() && steps.is_empty() {
         return Ok(steps);
     }
 
-    let desired = instance.admin.estimate_retention(&parse(section)?).await?.rules;
+    let changes = parse(section)?;
+    let desired = instance.admin.estimate_retention(&changes).await?.rules;
     let stored = instance.admin.retention().await?.rules;
+    let is_removed =
+        |rule: &&RetentionRule| steps.iter().any(|step| step.name == rule.glob.as_str());
+    let removed = Vec::from_iter(stored.iter().filter(is_removed).map(|rule| rule.glob.clone()));
+    warn_of_losses(&changes, &removed, instance).await?;
+
     let fields = |rule: &RetentionRule| json!({ "retention": format_millis(rule.retention_ms) });
 
     for rule in desired.iter().filter(|rule| section.contains_key(rule.glob.as_str())) {
@@ -49,6 +56,26 @@ pub(super) async fn plan(
         steps.extend(Step::between(SECTION, rule.glob.as_str(), now.as_ref(), &fields(rule)));
     }
     Ok(steps)
+}
+
+/// Warns of the types that the file keeps for a shorter time than the database does.
+async fn warn_of_losses(
+    changes: &[(Glob, Duration)],
+    removed: &[Glob],
+    instance: &Instance,
+) -> Result<(), Failure> {
+    let losses = instance.admin.retention_losses(changes, &[]).await?;
+    for loss in &losses {
+        note(&format!("warning: {loss}"));
+    }
+
+    if !removed.is_empty() {
+        let with_deletion = instance.admin.retention_losses(changes, removed).await?;
+        for loss in with_deletion.iter().filter(|loss| !losses.contains(loss)) {
+            note(&format!("warning: with --delete, {loss}"));
+        }
+    }
+    Ok(())
 }
 
 pub(super) async fn apply(
