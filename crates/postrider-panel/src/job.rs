@@ -10,7 +10,7 @@ mod steps;
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, NearMiss, Waiting};
+use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, NearMiss, WaitReason, Waiting};
 use postrider::webhook::DELIVERY;
 use postrider::{EndReason, LogEntry, Priority};
 use postrider_http::{As, Operator, Path, Problem, ShownJob, Viewer};
@@ -98,7 +98,7 @@ fn view(
         div .two {
             section { (work(job)) }
             section { div .head { h2 { "Job" } }
-                div .paper .pad { (about(frame, shown, url)) } }
+                div .paper .pad { (about(frame, shown, waiting, url)) } }
         }
     }
 }
@@ -208,10 +208,12 @@ fn took(attempt: &JobAttempt) -> String {
     ms.map(display::span).unwrap_or_default()
 }
 
-fn about(frame: &Frame, shown: &ShownJob, url: Option<&str>) -> Markup {
+fn about(frame: &Frame, shown: &ShownJob, waiting: Option<&Waiting>, url: Option<&str>) -> Markup {
     let ShownJob { detail: job, context, steps: stored } = shown;
     let headers = serde_json::to_string(&context.headers).unwrap_or_default();
     let of = &job.summary;
+    let is_moving = waiting.is_some_and(|why| why.reason == WaitReason::Move);
+    let due_at = of.due_at.filter(|_| of.state != JobView::Running && !is_moving);
     let priorities = [Priority::High, Priority::Normal, Priority::Low, Priority::Bulk];
     let priority = priorities.into_iter().find(|priority| priority.number() == of.priority);
     let deleted = if of.subscription_deleted { " (deleted)" } else { "" };
@@ -247,7 +249,7 @@ fn about(frame: &Frame, shown: &ShownJob, url: Option<&str>) -> Markup {
         ("Origin", html! { (of.origin) }),
         ("Priority", html! { @if let Some(priority) = priority { (priority.as_str()) } }),
         ("Created", time_or_none(Some(of.created_at), frame.now)),
-        ("Due", time_or_none(of.due_at.filter(|_| of.state != JobView::Running), frame.now)),
+        ("Due", time_or_none(due_at, frame.now)),
         ("Expires", time_or_none(context.expires_at, frame.now)),
         ("Finished", time_or_none(of.finished_at, frame.now)),
         ("Tick", time_or_none(job.tick_at, frame.now)),

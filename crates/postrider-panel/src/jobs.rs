@@ -326,7 +326,9 @@ pub(super) fn badge(
 /// Renders the most relevant time for the job's state.
 pub(super) fn when(job: &JobSummary, waiting: Option<&Waiting>, now: OffsetDateTime) -> Markup {
     let (word, at) = match job.state {
-        _ if waiting.is_some_and(|why| why.step.is_some()) => ("created", Some(job.created_at)),
+        _ if waiting.is_some_and(|why| why.step.is_some() || why.reason == WaitReason::Move) => {
+            ("created", Some(job.created_at))
+        }
         JobView::Pending | JobView::Scheduled | JobView::Retryable => ("due", job.due_at),
         JobView::Running => ("started", job.started_at),
         JobView::Completed | JobView::Discarded | JobView::Cancelled => ("", job.finished_at),

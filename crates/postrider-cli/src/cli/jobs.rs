@@ -16,7 +16,7 @@ use std::process::ExitCode;
 use postrider::EndReason;
 use postrider::admin::{
     Cancelled, DifferenceState, JobContext, JobDetail, JobJson, JobParent, JobSteps, JobSummary,
-    NearMiss, Waiting,
+    NearMiss, WaitReason, Waiting,
 };
 use serde::Serialize;
 
@@ -209,6 +209,7 @@ fn facts(shown: &Shown, output: Output) -> String {
     };
     let failed_in = stored.failing_step(detail);
     let is_final = job.state.stored().is_final();
+    let is_moving = waiting.as_ref().is_some_and(|why| why.reason == WaitReason::Move);
     let headers = serde_json::to_string(&job_context.headers).unwrap_or_default();
     let state = state_word(job, waiting.as_ref());
     let reason = further_reason(job_context.reason, state);
@@ -249,7 +250,7 @@ fn facts(shown: &Shown, output: Output) -> String {
         ("tick", time_or_none(detail.tick_at)),
         ("tries", tries(job)),
         ("created", time(job.created_at)),
-        ("due", if is_final { String::new() } else { time_or_none(job.due_at) }),
+        ("due", if is_final || is_moving { String::new() } else { time_or_none(job.due_at) }),
         ("expires", time_or_none(job_context.expires_at)),
         ("ended", time_or_none(job.finished_at)),
         ("stop requested", time_or_none(job.cancel_requested_at)),

@@ -60,6 +60,8 @@ pub enum WaitReason {
     Children,
     /// The code differs from what earlier runs have stored, or has a lower version.
     Difference,
+    /// Its tenant is moving to another database.
+    Move,
 }
 
 impl WaitReason {
@@ -146,6 +148,8 @@ pub(crate) struct PendingJob<'a> {
     pub(crate) is_paused: bool,
     /// The replay that must end before the subscription delivers.
     pub(crate) backfill: Option<i64>,
+    /// The database to which the job's tenant is moving.
+    pub(crate) moves_to: Option<&'a str>,
     pub(crate) is_queue_paused: bool,
     pub(crate) is_handled: bool,
     /// The queue's limit, if it is reached.
@@ -223,6 +227,8 @@ impl PendingJob<'_> {
         let queue = self.queue;
         let (reason, sentence) = if self.is_deleted {
             (WaitReason::Deleted, format!("{name} was deleted, so the job will be cancelled"))
+        } else if let Some(target) = self.moves_to {
+            (WaitReason::Move, format!("held until its tenant has moved to {target}"))
         } else if let Some(id) = self.backfill {
             (WaitReason::Backfill, format!("held until replay {id} has added the past events"))
         } else if self.is_paused {

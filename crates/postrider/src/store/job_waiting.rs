@@ -58,6 +58,7 @@ fn pending(row: &Row) -> Result<PendingJob<'_>, Error> {
         is_deleted: row.try_get("is_deleted")?,
         is_paused: row.try_get("is_paused")?,
         backfill: row.try_get("backfill")?,
+        moves_to: row.try_get("moves_to")?,
         is_queue_paused: row.try_get("is_queue_paused")?,
         is_handled: row.try_get("is_handled")?,
         full_queue: row.try_get("full_queue")?,

@@ -207,9 +207,9 @@ fn table(page: &Page<WithWait<WithReason<JobSummary>>>, empty: &str, output: Out
             further_reason(*reason, state).map(|reason| reason.to_string()).unwrap_or_default(),
             job.subscription.clone(),
             tries(job),
-            // The due time of a job that waits for its children is no deadline.
+            // The due time of a job that waits for its children or a move is no deadline.
             match waiting.as_ref().map(|why| why.reason) {
-                Some(WaitReason::Children) => String::new(),
+                Some(WaitReason::Children | WaitReason::Move) => String::new(),
                 _ => when(job),
             },
             job.event_type.clone().unwrap_or_default(),

@@ -32,6 +32,12 @@ select w.id, {now} as now, j.due_at,
      and r.subscription_id = s.id
      and r.is_backfill
      and r.finished_at is null) as backfill,
+  -- A tenant's move puts its jobs off beyond `tenant_horizon`.
+  (select m.target
+   from {schema}.tenant_move m
+   where j.due_at > {now} + interval '500 years'
+     and m.finished_at is null
+     and (m.tenant = j.tenant or m.shard is not null)) as moves_to,
   s.id in (select h.id from handled h) as is_handled,
   case
     when q.running_max is not null
