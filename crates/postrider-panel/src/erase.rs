@@ -158,6 +158,7 @@ fn result(frame: &Frame, request: &Request, erased: &Erased) -> Html<String> {
     let content = html! {
         @for (name, value) in hidden { input type="hidden" name=(name) value=(value); }
         (summary(request, erased))
+        @for warning in &erased.warnings { p .bad-text { (display::sentence(warning)) } }
         @if !is_done { p { "The time limit was reached, so these counts are partial." } }
         @if is_preview && !is_nothing {
             p { "This cannot be undone. Undelivered events and unfinished jobs will not run." }

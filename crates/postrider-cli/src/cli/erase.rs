@@ -121,9 +121,12 @@ async fn erase(
     context: &Context,
     bar: ProgressBar,
 ) -> Result<Outcome<Erased>, Failure> {
-    let erased = work(args, context, &bar).await;
+    let erased = work_and_warn(args, context, &bar).await;
     bar.finish_and_clear();
     let erased = erased?;
+    for warning in &erased.warnings {
+        fleet::note(&format!("warning: {warning}"));
+    }
 
     let mut lines = summary(args, &erased);
     let is_negative = args.check && !erased.is_clean();
@@ -135,14 +138,38 @@ async fn erase(
     Ok(Outcome::new(erased, |_| text).in_fleet(lines).negative_if(is_negative))
 }
 
-/// Erases chunk by chunk until the work is done, or has waited too long.
-async fn work(args: &Args, context: &Context, bar: &ProgressBar) -> Result<Erased, Failure> {
+/// Does the work. If an erasure finds nothing, adds the warnings of a preview, which may say why.
+async fn work_and_warn(
+    args: &Args,
+    context: &Context,
+    bar: &ProgressBar,
+) -> Result<Erased, Failure> {
+    let is_preview = args.dry_run || args.check;
+    let mut erased = work(args, is_preview, context, bar).await?;
+
+    // The erasure has its receipt, so a failed preview costs only the warnings.
+    if !is_preview
+        && erased.counts.is_nothing()
+        && let Ok(preview) = work(args, true, context, bar).await
+    {
+        erased.warnings = preview.warnings;
+    }
+    Ok(erased)
+}
+
+/// Erases or counts chunk by chunk until the work is done, or has waited too long.
+async fn work(
+    args: &Args,
+    is_preview: bool,
+    context: &Context,
+    bar: &ProgressBar,
+) -> Result<Erased, Failure> {
     let mut erasure = args.erasure()?;
 
     let admin = context.admin().await?;
     let mut advanced_at = Instant::now();
     loop {
-        let erased = if args.dry_run || args.check {
+        let erased = if is_preview {
             admin.preview_erasure(&erasure, PROGRESS_EVERY).await?
         } else {
             admin.erase(&erasure, PROGRESS_EVERY).await?

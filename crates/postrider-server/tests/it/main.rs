@@ -27,6 +27,7 @@ mod end_reasons;
 mod endpoint_import;
 mod endpoint_styles;
 mod endpoints;
+mod erase;
 mod error_pages;
 mod exit_codes;
 mod fleet;

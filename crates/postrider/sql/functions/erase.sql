@@ -154,16 +154,19 @@ $$;
 
 -- Returns the steps of an erasure, in order. Jobs are looked for again after `clear`, because until
 -- then a retry or replay can create more. `ends` selects further events, whose deliveries may have
--- children that record such events before they are stopped.
+-- children that record such events before they are stopped. A dry run counts `neighbours` last,
+-- because it must know by then whether it has found events or jobs.
 create or replace function {schema}.erasure_steps(deletes boolean, dry_run boolean) returns text[]
   language sql immutable as $$
   select case when dry_run and deletes
       then '{adopted,schedules,groups,skip,cancel,ends}'::text[]
       when dry_run then '{adopted,schedules,groups,skip,cancel,ends,clear}'
       else '{adopted,schedules,groups,skip,cancel,await,ends,await,ends,clear,await}' end
-    || '{neighbours,finished,waits,children,copies}'::text[]
+    || case when not dry_run then '{neighbours}'::text[] end
+    || '{finished,waits,children,copies}'::text[]
     || case when not dry_run then '{orphans}'::text[] end
     || case when deletes then '{delete,names}'::text[] end
+    || case when dry_run then '{neighbours}'::text[] end
 $$;
 
 -- Runs one chunk of a step.
@@ -265,6 +268,11 @@ begin
   if (place[1] = coalesce(opened.id, 0) and place[2] > 0) is not true then
     next_place := array[coalesce(opened.id, 0), 1, 0, 0];
     total := opened.counts;
+  end if;
+
+  if steps[next_place[2]] = 'neighbours'
+      and (total ->> 'events')::bigint + (total ->> 'jobs')::bigint > 0 then
+    w := w || '{"has_found": true}';
   end if;
 
   select * into batch from {schema}.erase_batch(

@@ -27,15 +27,19 @@ $$;
 
 -- Clears the errors that other jobs got in one call with a selected job, and the copies of these
 -- errors. The jobs can still be retried. A neighbour that has expired could be anybody's, so it
--- counts for the jobs of the selection's tenant. A dry run leaves those out, or every check would
--- come to find some.
+-- counts for the jobs of the selection's tenant. A dry run counts those only if it `has_found`
+-- events or jobs, or every check would come to find some.
 create or replace function {schema}.erase_neighbours(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
   cleared constant text := '[erased with its batch]';
+  takes_expired constant boolean := not (w -> 'dry_run')::boolean or w ? 'has_found';
   ids bigint[];
   calls jsonb[];
 begin
+  -- The marks of an erasure are hashes of its selection.
+  w := w - 'has_found';
+
   select a.job_id into last from {schema}.job_attempt a where a.job_id > after
     order by a.job_id offset 1999 limit 1;
   -- Each neighbour is looked up, so the range also ends after 2,000 of them.
@@ -68,7 +72,7 @@ begin
   from failed f join judged c on c.runs = f.runs
   -- A selected job is cleared as a whole, by the next step.
   where (f.job_id = any(c.selected_ids)) is not true and (c.selected_ids is not null
-    or not (w -> 'dry_run')::boolean and array_remove(c.expired_ids, f.job_id) <> '{}'
+    or takes_expired and array_remove(c.expired_ids, f.job_id) <> '{}'
       and (not w ? 'tenant' or w ->> 'tenant' = coalesce(
       (select j.tenant from {schema}.job j where j.id = f.job_id),
       (select h.tenant from {schema}.job_history h where h.id = f.job_id limit 1))));

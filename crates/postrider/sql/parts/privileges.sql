@@ -266,6 +266,7 @@ listed(role, kind, name, privileges) as (values
   ('operator', 'function', 'erase', 'execute'),
   ('operator', 'function', 'erasure_mentions', 'execute'),
   ('operator', 'function', 'limit_backlog', 'execute'),
+  ('operator', 'function', 'mention_pattern', 'execute'),
   ('operator', 'function', 'pass_over_event', 'execute'),
   ('operator', 'function', 'record', 'execute'),
   ('operator', 'function', 'record_copies', 'execute'),

@@ -107,9 +107,24 @@ pub struct Erased {
     /// Where the customer is still named although nothing is left to erase, such as
     /// `event 12: data`. Only a preview searches for these, and it stops at the first few.
     pub mentions: Vec<String>,
+    /// Why a preview that has ended without finding anything may have missed the customer's data.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl Erased {
+    /// Returns the result of a preview that has ended without finding anything.
+    pub(crate) fn nothing() -> Self {
+        Self {
+            counts: ErasureCounts::default(),
+            next: None,
+            waits_for: None,
+            receipt: None,
+            mentions: Vec::new(),
+            warnings: Vec::new(),
+        }
+    }
+
     /// Returns whether a preview has ended and found neither data to erase nor a mention.
     #[must_use]
     pub fn is_clean(&self) -> bool {
@@ -133,6 +148,17 @@ impl Cursor {
 
     pub(crate) fn is_at_mentions(&self) -> bool {
         self.position[0] == -1
+    }
+
+    /// Returns a cursor in the search of all tenants, from the position of that dry run.
+    pub(crate) fn in_tenants([_, step, after, last_seq]: [i64; 4]) -> Self {
+        Self { position: [-2, step, after, last_seq], counts: ErasureCounts::default() }
+    }
+
+    /// Returns the cursor of the dry run in all tenants, if the preview has come to that.
+    pub(crate) fn of_tenants(&self) -> Option<Self> {
+        let [phase, step, after, last_seq] = self.position;
+        (phase == -2).then(|| Self { position: [0, step, after, last_seq], ..Self::default() })
     }
 
     pub(crate) fn parse(text: &str) -> Result<Self, Invalid> {

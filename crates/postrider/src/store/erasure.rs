@@ -52,6 +52,7 @@ impl Store {
             waits_for: row.try_get("waits_for")?,
             receipt: row.try_get("receipt")?,
             mentions: Vec::new(),
+            warnings: Vec::new(),
         })
     }
 
@@ -77,9 +78,18 @@ impl Store {
             next = Some(cursor.text());
         }
 
-        let counts = ErasureCounts::default();
-        let mentions = row.try_get("mentions")?;
-        Ok(Erased { counts, next, waits_for: None, receipt: None, mentions })
+        Ok(Erased { next, mentions: row.try_get("mentions")?, ..Erased::nothing() })
+    }
+
+    /// Whether the selection has a name that the search for mentions can use.
+    pub(crate) async fn can_find_mentions(&self, erasure: &Erasure) -> Result<bool, Error> {
+        let query = sql::ErasureMentionsPossible {
+            tenant: &erasure.tenant,
+            subject: &erasure.subject,
+            payload: &erasure.payload.as_deref().map(RawValue::get),
+            deletes: &erasure.delete,
+        };
+        Ok(self.only_row(query).await?.try_get("has_name")?)
     }
 
     /// The concerns about erasures that nobody is continuing.

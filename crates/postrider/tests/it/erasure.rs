@@ -6,8 +6,8 @@ mod workflows;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use postrider::admin::{Admin, ConcernKind, Erased, Erasure, Retried};
-use postrider::{Delivery, ErrorKind};
+use postrider::admin::{Admin, ConcernKind, Erased, Erasure, PullRequest, Retried};
+use postrider::{Delivery, ErrorKind, Settings, SinkKind};
 
 use crate::fixture::{Fixture, PATIENCE};
 use crate::support::{Seen, eager};
@@ -218,4 +218,39 @@ async fn every_column_is_classified() {
     let columns = BTreeSet::from_iter(Fixture::new().await.texts(columns).await);
     let odd: Vec<_> = columns.symmetric_difference(&classified).collect();
     assert!(odd.is_empty(), "decide in erasure/columns.txt what an erasure does to {odd:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_job_that_is_retried_during_an_erasure_never_gets_the_cleared_event() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a"]).await;
+    let admin = fixture.admin().await;
+    let seen = Seen::default();
+    let engine = || fixture.engine().subscribe(eager("s", &["a"], 5), seen.handler());
+    engine().declare_only().await.unwrap();
+    let pulled = eager("pulled", &["a"], 5).sink(SinkKind::Pull, Settings::default());
+    fixture.sql("update postrider.event_type set exposure = 'external'").await;
+    admin.create_subscription(&pulled).await.unwrap();
+    fixture.sql(r#"select postrider.record('a', 'c', '"secret"')"#).await;
+    fixture.engine().run_due().await.unwrap();
+    for job in [1, 2] {
+        admin.cancel_job(job).await.unwrap();
+    }
+
+    // The erasure has found no unfinished job, and is about to clear the event.
+    let mut erasure = Erasure::of_subject("c");
+    erasure.after = batches(&admin, &erasure, 9).await.next;
+    for job in [1, 2] {
+        assert_eq!(admin.retry_job(job).await.unwrap(), Retried::Revived);
+    }
+    assert_eq!(batches(&admin, &erasure, 1).await.counts.events, 1);
+
+    engine().run_due().await.unwrap();
+    let request = PullRequest { events_max: 1, lease: PATIENCE, wait: Duration::ZERO };
+    assert_eq!((admin.pull("pulled", &request).await.unwrap().len(), seen.runs().len()), (0, 0));
+    let erased = "select count(*) from postrider.job_history where ended_because = 'erased'";
+    assert_eq!(fixture.count(erased).await, 2);
+
+    admin.erase(&Erasure::of_subject("c"), PATIENCE).await.unwrap();
+    assert!(admin.preview_erasure(&Erasure::of_subject("c"), PATIENCE).await.unwrap().is_clean());
 }

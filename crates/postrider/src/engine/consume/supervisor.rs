@@ -83,7 +83,7 @@ pub(crate) struct SupervisorContext {
 
 /// A job from [`Supervisor::accept`] to [`Supervisor::send_to_settler`].
 pub(super) struct SupervisedJob {
-    /// What the consumer gets. `None` once the call has begun, or if the payload was unreadable.
+    /// What the consumer gets. `None` once the call has begun, or if the payload is unusable.
     input: Option<JobInput>,
     /// What the settler gets.
     pub(super) result: AttemptResult,
@@ -210,10 +210,15 @@ impl Supervisor {
         let attempt = job.attempt;
         let is_isolated = job.crashes >= CRASHES_TO_ISOLATE && self.session.isolation.is_some();
         let database = self.session.database.clone();
-        let input = match JobInput::of(job, &self.name) {
+        let input = match AttemptEnd::if_erased(&job) {
+            Some(erased) => Err(erased),
+            None => JobInput::of(job, &self.name)
+                .map_err(|unreadable| AttemptEnd::Outcome(Outcome::Discard(unreadable.chain()))),
+        };
+        let input = match input {
             Ok(input) => Some(JobInput { is_isolated, database, ..input }),
-            Err(unreadable) => {
-                result.end = AttemptEnd::Outcome(Outcome::Discard(unreadable.chain()));
+            Err(end) => {
+                result.end = end;
                 None
             }
         };

@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 use super::unreached::Unreached;
 use crate::engine::claim::{Occupant, ReservedSlots};
 use crate::model::attempt::AttemptOutcome;
-use crate::store::{AttemptBudget, BatchRow, ClaimPolicy, ClaimedJob, InLane};
+use crate::store::{AttemptBudget, BatchRow, ClaimPolicy, ClaimedJob, InLane, JobPayload};
 use crate::{EndReason, JobLease};
 
 /// How an attempt ended.
@@ -26,8 +26,8 @@ pub(crate) enum AttemptEnd {
     Crashed { error: String, delay: Option<Duration>, had_neighbours: bool },
     /// A step sleeps or waits, or the job is held. Like a snooze, this uses no attempt.
     PutOff { delay: Duration, reason: EndReason },
-    /// The delivery is discarded unsent, because its endpoint is disabled or deleted.
-    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "only webhooks end so"))]
+    /// The delivery is discarded unsent, because its endpoint is disabled or deleted, or because
+    /// its event is erased.
     Unwanted { error: String, reason: EndReason },
     /// The receiver already had the event, from an attempt whose acknowledgement was lost.
     Duplicate,
@@ -41,6 +41,16 @@ pub(crate) enum AttemptEnd {
 }
 
 impl AttemptEnd {
+    /// Returns the end of a job whose event an erasure has cleared, which no consumer may get. A
+    /// retry or a replay during the erasure can create such a job.
+    pub(crate) fn if_erased(job: &ClaimedJob) -> Option<Self> {
+        let Ok(JobPayload::Event(event)) = &job.payload else { return None };
+        event.headers.contains_key("postrider-erased").then(|| Self::Unwanted {
+            error: "its event was erased".to_owned(),
+            reason: EndReason::Erased,
+        })
+    }
+
     /// Returns the end of each of the `jobs` of a batch handler's call that ended like this. The
     /// failure of several jobs uses no attempt. It leaves an error in each, which makes the job run
     /// alone next time, and that shows whose fault it was.

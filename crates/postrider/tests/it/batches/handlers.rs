@@ -128,6 +128,23 @@ async fn an_erasure_clears_the_errors_that_others_got_in_the_same_call() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_preview_that_finds_the_customer_counts_the_errors_of_calls_with_expired_jobs() {
+    let fixture = with_backlog(&[batched(4, 1)], 4).await;
+    let calls = calls(&fixture, 1, 0, |batch| {
+        batch.fail(0, HandlerError::permanent("quotes x3"));
+        Ok(())
+    });
+    assert_eq!(calls.await, ["x1 x2 x3 x4"]);
+    fixture.sql("select keep_batches_whole(true); delete from job_completed").await;
+
+    let admin = fixture.admin().await;
+    let erasure = Erasure::of_subject("x3");
+    let preview = admin.preview_erasure(&erasure, PATIENCE).await.unwrap().counts;
+    assert_eq!(preview.other_rows, 1);
+    assert_eq!(admin.erase(&erasure, PATIENCE).await.unwrap().counts, preview);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_erasure_clears_the_error_of_a_job_that_was_pulled_in_the_same_batch() {
     let pulled = batched(4, 2).sink(SinkKind::Pull, Settings::default());
     let fixture = with_backlog(&[pulled], 2).await;

@@ -333,6 +333,12 @@ impl Admin {
                 continue;
             }
 
+            if let Some(end) = AttemptEnd::if_erased(&job) {
+                interrupted.extend(run);
+                broken.add(&AttemptResult { end, ..unstarted }, Outage::default());
+                continue;
+            }
+
             let discard = |error: String| {
                 interrupted.extend(run);
                 let end = AttemptEnd::Outcome(Outcome::Discard(error));
