@@ -193,3 +193,38 @@ async fn the_guarantees_hold_through_moves_of_a_shard_under_load() {
     }
     load.check(&cluster.urls()).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: needs Citus"]
+async fn a_shard_that_citus_has_moved_without_its_work_is_reported_until_the_work_follows() {
+    let Some(cluster) = Cluster::start(2).await else { return };
+    let table = format!("{ENTRIES}; select create_distributed_table('entries', 'tenant')");
+    cluster.sql(0, &table).await;
+    cluster.run("citus install").await.code(0);
+    for name in ["main", "node-1", "node-2"] {
+        cluster.run(&format!("jobs declare k --in {name} --fleet-query citus")).await.code(0);
+    }
+    cluster.sql(0, "select postrider.enqueue('k', tenant => 'acme')").await;
+    let doctor = async || cluster.run("doctor --fleet-query citus").await;
+    let stray = "their shard is on another node";
+    assert!(!doctor().await.out.contains(stray));
+
+    let home = cluster.node_of("acme").await;
+    let other = 3 - home;
+    let shard = cluster.sql(0, "select postrider.citus_shard('acme')").await;
+    let move_shard = async |from: usize, to: usize| {
+        let [from, to] = [from, to].map(|node| format!("'127.0.0.1', {}", cluster.0[node].port()));
+        let call = format!("citus_move_shard_placement({shard}, {from}, {to}, 'block_writes')");
+        cluster.sql(0, &format!("select {call}")).await;
+        cluster.sql(0, "call citus_cleanup_orphaned_resources()").await;
+    };
+    move_shard(home, other).await;
+    cluster.sql(0, "select postrider.enqueue('k', tenant => 'acme')").await;
+    doctor().await.says(stray).says("\"acme\"").says("citus_move_shard_placement");
+
+    move_shard(other, home).await;
+    let line = format!("tenants move acme --to node-{other} --block-writes --fleet-query citus");
+    cluster.run(&line).await.code(0);
+    assert!(!doctor().await.out.contains(stray));
+    assert_eq!(cluster.sql(other, "select count(*) from postrider.job").await, "2");
+}

@@ -264,3 +264,45 @@ async fn a_move_that_cannot_work_says_why() {
     sql(&pair.new, RECORD).await;
     pair.move_with("--cancel").await.code(1).complains("already switched");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn held_work_is_shown_as_waiting_for_the_move_and_not_as_failing() {
+    let pair = Pair::new().await;
+    sql(&pair.main, &format!("{RECORD}; select postrider.enqueue('later', tenant => 'acme')"))
+        .await;
+    pair.ok(MOVE).await;
+
+    pair.main.run(&["doctor"]).await.says("unfinished move").says("no fan-out is failing");
+    for line in ["jobs list", "jobs show 1"] {
+        let shown = pair.ok(line).await.says("held until its tenant has moved to new");
+        assert!(!shown.out.contains("due "), "{}", shown.out);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_doctor_reports_writes_in_the_database_that_a_tenant_has_left() {
+    let pair = Pair::new().await;
+    let is_reported =
+        async |program: &Program| program.run(&["doctor"]).await.out.contains("have moved away");
+    sql(&pair.main, RECORD).await;
+    pair.move_with("--run true").await.code(0);
+    sql(&pair.new, RECORD).await;
+    sql(&pair.main, &RECORD.replace("acme", "other")).await;
+    assert!(!is_reported(&pair.main).await && !is_reported(&pair.new).await);
+
+    // The writer has been switched, and a day passes.
+    let a_day_later = "update postrider.tenant_move
+          set started_at = started_at - interval '25h', finished_at = finished_at - interval '25h';
+        delete from postrider.owed; delete from postrider.event;
+        update postrider.job set created_at = created_at - interval '25h'";
+    for write in [RECORD, "select postrider.enqueue('later', tenant => 'acme')"] {
+        sql(&pair.main, write).await;
+        pair.main.run(&["doctor"]).await.says("have moved away").says("\"acme\" to new");
+        sql(&pair.main, a_day_later).await;
+        assert!(!is_reported(&pair.main).await);
+    }
+
+    pair.ok("tenants move acme --from new --to main --run true").await;
+    sql(&pair.main, RECORD).await;
+    assert!(!is_reported(&pair.main).await, "the tenant is back");
+}

@@ -261,13 +261,52 @@ begin
 end
 $$;
 
+-- On a node: returns up to ten tenants that have endpoints, schedules or jobs here, while their
+-- shard is on another node. Reads 1,000 of each. Every node has the endpoints of a plan file, and
+-- the jobs of ticks.
+create or replace function {schema}.citus_strays() returns setof text language plpgsql as $$
+declare
+  owner text;
+  shard bigint;
+  strays integer := 0;
+begin
+  if {schema}.citus_router() is null or ({schema}.tenant_moving()).id is not null then
+    return;
+  end if;
+
+  for owner in
+    (select n.tenant::text from {schema}.endpoint n
+     where not exists (select from {schema}.applied a where a.endpoint_id = n.id) limit 1000)
+    union
+    (select c.tenant::text from {schema}.schedule c limit 1000)
+    union
+    select j.tenant::text from (select * from {schema}.job order by id limit 1000) j
+    where j.tick_at is null and {can_move(row => j)}
+  loop
+    begin
+      shard := {schema}.citus_shard(nullif(owner, ''));
+    exception when data_exception or object_not_in_prerequisite_state then
+      continue; -- no call is routed for this tenant
+    end;
+
+    if shard is not null and not exists (
+        select from pg_dist_placement p join pg_dist_local_group g using (groupid)
+        where p.shardid = shard) then
+      return next to_json(owner)::text;
+      strays := strays + 1;
+      exit when strays = 10;
+    end if;
+  end loop;
+end
+$$;
+
 -- Returns the tables whose changes could commit without their events ('citus'), or the nodes while
--- no process serves them ('citus_unserved').
+-- no process serves them ('citus_unserved'). On a node, returns its strays ('citus_stray').
 create or replace function {schema}.citus_faults() returns table (fault text, name text)
   language plpgsql as $$
 begin
   if not {schema}.citus_is_coordinator() then
-    return;
+    return query select 'citus_stray', s from {schema}.citus_strays() s;
   elsif (select p.prosecdef from pg_proc p
       where p.oid = '{schema_in_literal}.record_many(jsonb)'::regprocedure) then
     return query select distinct 'citus', s.logicalrelid::text

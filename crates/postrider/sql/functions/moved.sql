@@ -101,9 +101,41 @@ begin
 end
 $$;
 
+-- Returns up to ten tenants that have moved away, and yet have got events or jobs here within the
+-- last day. Reads the newest 10,000 of each. On Citus, a node refuses such writes.
+create or replace function {schema}.tenants_left_behind() returns setof text
+  language plpgsql stable as $$
+begin
+  if not exists (select from {schema}.tenant_move m
+      where m.finished_at is not null and not m.is_target and m.shard is null) then
+    return;
+  end if;
+
+  -- The query is planned for its time, so that it locks only the newest partitions.
+  return query execute format($query$
+    with last_move as (
+      select distinct on (m.tenant_hash) m.* from %1$s.tenant_move m
+      order by m.tenant_hash, m.started_at desc
+    ), written as (
+      (select e.tenant::text, e.occurred_at as at from %1$s.event e
+       where e.occurred_at > $1 order by e.seq desc limit 10000)
+      union all
+      select j.tenant::text, j.created_at
+      from (select * from %1$s.job order by id desc limit 10000) j
+      where j.origin = 'enqueue' and j.tick_at is null and j.created_at > $1
+    )
+    select concat(to_json(w.tenant), ' to ', m.target)
+    from (select tenant, max(at) as at from written group by tenant) w
+    join last_move m on m.tenant_hash = sha256(convert_to(w.tenant, 'UTF8'))
+    where not m.is_target and m.shard is null and w.at > m.finished_at
+    order by 1 limit 10$query$, {schema_literal}) using now() - interval '1 day';
+end
+$$;
+
 -- Returns what is wrong after a move or a load: a 'sequence' that is behind, a table without its
 -- one 'row', or a table with the triggers of a 'watch' or an 'adoption' that is not stored. Also
--- returns the `citus_faults`, and the unfinished move of a 'tenant'.
+-- returns the `citus_faults`, the unfinished move of a 'tenant', the writes of a tenant that has
+-- left ('tenant_left'), and whether 'public' may call functions that have their owner's rights.
 create or replace function {schema}.move_faults() returns table (fault text, name text)
   language sql security definer
   set search_path = pg_catalog, pg_temp set jit = off set lock_timeout = '1s' as $$
@@ -122,6 +154,13 @@ create or replace function {schema}.move_faults() returns table (fault text, nam
   select case when m.started_at < now() - interval '1 hour' then 'tenant_late' else 'tenant' end,
     format('%s from %s to %s', to_json(m.tenant), m.source, m.target) from {schema}.tenant_move m
       where m.finished_at is null
+  union all
+  select 'tenant_left', t from {schema}.tenants_left_behind() t
+  union all
+  select 'public', {schema_literal} where exists (
+    select from pg_proc p
+    where p.pronamespace = {schema_literal}::regnamespace and p.prosecdef
+      and p.prorettype <> 'trigger'::regtype and has_function_privilege('public', p.oid, 'execute'))
 $$;
 
 -- Advances the sequences that are behind, and discards checkpoints from another server. Returns one
@@ -145,12 +184,7 @@ begin
       from {schema}.inbox_floor f, {schema}.setting s;
   end if;
 
-  -- Discards checkpoints from another server. With one, a relay would wait for a transaction that
-  -- this server has not begun, and would skip events.
-  update {schema}.session s set floor = null where s.floor is not null and (is_behind or exists (
-    select from generate_series(2, cardinality(s.floor), 2) p
-    where case when s.floor[p] >= pg_snapshot_xmax(pg_current_snapshot())::text::bigint
-      then s.floor[p] > pg_current_xact_id()::text::bigint end));
+  {discard_checkpoints(is_foreign => is_behind)};
   if found then
     return next 'discarded a relay''s checkpoint from another server';
   end if;

@@ -11,8 +11,10 @@ use crate::{Error, ErrorKind};
 pub(crate) struct MoveFault {
     /// The name of the doctor's check.
     pub(crate) check: &'static str,
-    /// Whether it may pass by itself.
+    /// Whether engines can do all their work in spite of it.
     pub(crate) is_warning: bool,
+    /// Whether it is normal for a while, so that a starting engine does not log it.
+    may_pass: bool,
     /// What was found, in one sentence.
     pub(crate) found: String,
     /// The suggested fix.
@@ -45,7 +47,7 @@ impl Store {
                 stops_engines: true,
                 lacks_rows: fault == "row",
                 check: "move",
-                is_warning: false,
+                ..MoveFault::default()
             };
 
             faults.push(match fault {
@@ -63,13 +65,46 @@ impl Store {
                     found: format!("events are routed to nodes that no process serves: {names}"),
                     advice: "run: postrider serve --fleet-query citus".to_owned(),
                     is_warning: true,
+                    may_pass: true,
                     ..MoveFault::default()
                 },
+                "citus_stray" => warning(
+                    "citus",
+                    format!(
+                        "tenants have endpoints, schedules or jobs here, but their shard is on \
+                         another node, so their new events miss these endpoints and overtake \
+                         these jobs: {names}"
+                    ),
+                    "if Citus has moved the shard, move it back with citus_move_shard_placement, \
+                     and then with `postrider tenants move`; otherwise create them on the \
+                     tenant's node, and delete them here",
+                ),
+                "tenant_left" => warning(
+                    "tenant move",
+                    format!(
+                        "tenants that have moved away still get events or jobs here, where their \
+                         endpoints and waiting jobs are gone: {names}"
+                    ),
+                    "switch the remaining writers, and repeat those events in the new database; \
+                     this warning ends a day after the last write",
+                ),
+                "public" => warning(
+                    "public access",
+                    "every role that can use the schema can call its functions, as after a \
+                     restore with --no-acl"
+                        .to_owned(),
+                    &format!(
+                        "give each role its kind with `postrider roles KIND NAME --make`; then as \
+                         the owner, and on Citus before another `postrider citus install`, run: \
+                         revoke all on all functions in schema {names} from public"
+                    ),
+                ),
                 "tenant" | "tenant_late" => MoveFault {
                     check: "tenant move",
                     found: format!("work is held for the unfinished move of {names}"),
                     advice: UNFINISHED_MOVE_ADVICE.to_owned(),
                     is_warning: fault == "tenant",
+                    may_pass: fault == "tenant",
                     ..MoveFault::default()
                 },
                 // A newer program's functions may report faults that this one does not know.
@@ -80,6 +115,7 @@ impl Store {
     }
 
     /// Fails if a move or a load has left the database unfit for an engine, and logs lesser faults.
+    /// Discards the checkpoints that a dump has brought from another server.
     pub(crate) async fn check_not_moved(&self) -> Result<(), Error> {
         // A failed check only warns, because a briefly locked table must not keep an engine from
         // starting.
@@ -88,13 +124,21 @@ impl Store {
             Vec::new()
         });
 
-        let problems = faults.into_iter().filter(|fault| !fault.is_warning);
-        for MoveFault { found, advice, stops_engines, .. } in problems {
+        let lasting = faults.into_iter().filter(|fault| !fault.may_pass);
+        for MoveFault { found, advice, stops_engines, .. } in lasting {
             if stops_engines {
                 return Err(Error::new(ErrorKind::Schema, found).with_hint(advice));
             }
             tracing::warn!("{found}; {advice}");
         }
+
+        if !self.query(sql::SessionDiscardCheckpoints).await?.is_empty() {
+            tracing::info!("discarded a relay's checkpoint from another server");
+        }
         Ok(())
     }
+}
+
+fn warning(check: &'static str, found: String, advice: &str) -> MoveFault {
+    MoveFault { check, found, advice: advice.to_owned(), is_warning: true, ..MoveFault::default() }
 }

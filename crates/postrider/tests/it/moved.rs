@@ -171,3 +171,41 @@ async fn tables_of_an_unknown_version_are_refused_with_a_way_out() {
     let refused = migrate::apply(&mut fixture.client, &Schema::default()).await.unwrap_err();
     assert!(refused.hint().unwrap().contains("drop schema"), "{refused:?}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_engine_discards_a_checkpoint_from_another_server_when_it_starts() {
+    let fixture = Fixture::new().await;
+    fixture.whole_engine().start().await.unwrap().shutdown().await;
+    let kept = "select count(*) from postrider.session where floor[1] = 9";
+    for (ahead, left) in [(0, 1), (1_000_000_000, 0)] {
+        let checkpoint = format!(
+            "update postrider.session
+             set floor = array[9, pg_current_xact_id()::text::bigint + {ahead}, 0]"
+        );
+        fixture.sql(&checkpoint).await;
+        fixture.whole_engine().declare_only().await.unwrap();
+        assert_eq!(fixture.count(kept).await, left);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn functions_that_every_role_may_call_are_reported_until_that_is_revoked() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    let tables = "create table public.one (id int primary key);
+        create table public.outbox (id int, type text, payload text, sent_at date);
+        select postrider.watch('one', 'a.b', 'one')";
+    fixture.sql(tables).await;
+    fixture.admin().await.adopt(&Outbox::new("outbox")).await.unwrap();
+    assert_eq!(findings(&fixture, "public access").await, []);
+
+    // What a restore with --no-acl leaves.
+    fixture.sql("grant execute on all functions in schema postrider to public").await;
+    let report = admin::examine(&fixture.database(), &Schema::default(), Limits::default()).await;
+    let mut all = report.unwrap().findings.into_iter();
+    let finding = all.find(|one| one.check == "public access").unwrap();
+    assert_eq!(finding.level, Level::Warning);
+
+    fixture.sql(finding.advice.unwrap().rsplit_once("run: ").unwrap().1).await;
+    assert_eq!(findings(&fixture, "public access").await, []);
+}
