@@ -19,6 +19,9 @@ delivery. At the limit, `record` fails with SQLSTATE PR010, and so does the
 application's transaction. It works again at nine tenths of the limit. Engines
 measure every few seconds, so a burst can exceed the limit.
 
+Handlers are refused too. If they record further events for a tenant, limit the
+type that starts that chain instead of the tenant, or its backlog cannot shrink.
+
 Examples:
   postrider backpressure set --tenant acme --backlog-max 50000
   postrider backpressure set --type page.viewed --backlog-max 200000";

@@ -47,7 +47,8 @@ POSTRIDER_JOB_IDEMPOTENCY_KEY. --subscription also takes a job kind;
 without --exec, each job is then printed and counts as done.
 
 With a fleet, it follows every database. The JSON names it as database, and
---exec sets POSTRIDER_EVENT_DATABASE or POSTRIDER_JOB_DATABASE.
+--exec sets POSTRIDER_EVENT_DATABASE or POSTRIDER_JOB_DATABASE. To connect to
+that database, use POSTRIDER_EVENT_DATABASE_URL or POSTRIDER_JOB_DATABASE_URL.
 
 Examples:
   postrider tail --subscription debug --type '**'
@@ -122,7 +123,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let main = context.is_in_fleet().then_some(Fleet::MAIN);
     let printer = Arc::new(print::Printer::new());
     let database = context.config.development.url().cloned();
-    let script = args.exec.map(|text| Arc::new(exec::Script { text, database }));
+    let main_url = context.url().clone();
+    let script = args.exec.map(|text| Arc::new(exec::Script { text, database, main_url }));
     builder = match subscription.source {
         Source::Enqueue => handle_jobs(builder, subscription, script, Arc::clone(&printer), main)?,
         _ => handle_events(builder, subscription, script, Arc::clone(&printer), main),

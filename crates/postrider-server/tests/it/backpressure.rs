@@ -4,6 +4,7 @@ use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
 use crate::http::{Served, read_json};
+use crate::program::Program;
 
 #[tokio::test]
 async fn every_interface_reports_a_refusal_and_watched_tables_stay_writable() {
@@ -51,4 +52,19 @@ async fn every_interface_reports_a_refusal_and_watched_tables_stay_writable() {
         assert_eq!(served.send(Method::DELETE, path, "", &Value::Null).await.status(), expected);
     }
     assert!(served.post("/v1/events", "", &event).await.status().is_success());
+}
+
+#[tokio::test]
+async fn the_advice_for_a_refusing_tenant_names_the_handlers_that_record() {
+    let program = Program::migrated().await;
+    program.ok(&["types", "declare", "a"]).await;
+    program.ok(&["record", "a", "s", "--tenant", "acme"]).await;
+    program.ok(&["backpressure", "set", "--tenant", "acme", "--backlog-max", "1"]).await;
+    program.run(&["doctor"]).await.says("limit the type that starts the chain");
+
+    program.ok(&["backpressure", "remove", "--tenant", "acme"]).await;
+    program.ok(&["types", "declare", "follows"]).await;
+    program.ok(&["backpressure", "set", "--type", "a", "--backlog-max", "1"]).await;
+    program.ok(&["record", "follows", "s", "--tenant", "acme"]).await;
+    assert!(!program.run(&["doctor"]).await.out.contains("starts the chain"));
 }

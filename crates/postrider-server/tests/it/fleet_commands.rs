@@ -314,3 +314,47 @@ async fn a_database_joins_only_with_the_sources_of_the_plan() {
         assert_eq!(fleet.acme.count(JOINED).await, joined);
     }
 }
+
+#[tokio::test]
+async fn apply_warns_of_a_watch_that_new_databases_will_lack_until_main_has_the_table() {
+    let fleet = Fleet::new().await;
+    for one in [&fleet.acme, &fleet.bolt] {
+        one.client.batch_execute(ORDERS).await.unwrap();
+    }
+    fleet.write("plan.toml", &[MAIL, WATCH].concat());
+    let warning = "warning: not watched in the main database";
+    fleet.run("apply plan.toml").await.code(0).says(warning).says("create the table in `main`");
+
+    fleet.main.client.batch_execute(ORDERS).await.unwrap();
+    assert!(!fleet.run("apply plan.toml").await.code(0).out.contains(warning));
+}
+
+#[tokio::test]
+async fn joining_names_the_processes_that_do_not_know_the_name_of_their_database() {
+    let fleet = Fleet::new().await;
+    let serve = fleet.acme.start(&["serve"]);
+    serve.wait_for("ready: ").await;
+
+    let joined =
+        fleet.run("migrate").await.code(0).complains("`acme` has joined the fleet; restart");
+    assert!(!joined.err.contains("`bolt`"), "{}", joined.err);
+    assert!(!fleet.run("migrate").await.code(0).err.contains("restart"));
+}
+
+#[tokio::test]
+async fn a_script_of_tail_gets_the_url_of_the_database_of_its_event_or_job() {
+    let fleet = Fleet::new().await;
+    fleet.run("apply plan.toml").await.code(0);
+    fleet.run("record order s --in bolt").await.code(0);
+    fleet.run("jobs enqueue report --in main").await.code(0);
+
+    for (line, variable, program) in [
+        ("tail -s mail", "POSTRIDER_EVENT_DATABASE_URL", &fleet.bolt),
+        ("tail --kind report", "POSTRIDER_JOB_DATABASE_URL", &fleet.main),
+    ] {
+        let mut command = fleet.command(line);
+        command.args(["--exec", &format!("echo url: ${variable}")]);
+        let printed = Running::spawn(command).wait_for("url:").await;
+        assert_eq!(printed, format!("url: {}", program.db.url()));
+    }
+}

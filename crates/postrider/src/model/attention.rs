@@ -177,6 +177,11 @@ impl ConcernKind {
                  check the difference, and allow the jobs"
             }
             Self::WaitCycle => "cancel one of these jobs, and give its children other keys",
+            Self::RefusedEvents if details.contains_key("tenant") => {
+                "deliver or cancel the waiting jobs, or raise the limit; if they fail because \
+                 their handlers record events for this tenant, limit the type that starts the \
+                 chain instead"
+            }
             Self::RefusedEvents => "deliver or cancel the waiting jobs, or raise the limit",
             Self::UnmeasuredBacklog => "run an engine of this version, or remove the limit",
             Self::StalledAdoption | Self::BrokenWatch => {
@@ -185,7 +190,10 @@ impl ConcernKind {
             Self::StalledWaits => "run an engine of this version; if one runs, read its log",
             Self::FailingSource => "correct its settings, then let the sender send again",
             Self::UnfinishedSnapshot => "read what its command waits for, or repeat it to go on",
-            Self::UnservedDatabase => "remove the cause, or correct the fleet's list",
+            Self::UnservedDatabase => {
+                "remove the cause, or correct the fleet's list; to end a fleet, run its processes \
+                 with an empty list for a minute"
+            }
             Self::DatabaseAlerts => "see the alerts of that database",
             Self::UnfinishedMove => UNFINISHED_MOVE_ADVICE,
             Self::UnfinishedErasure => "repeat it with the same selection",

@@ -8,7 +8,7 @@ use tokio_postgres::types::Json;
 use uuid::Uuid;
 
 use super::route::Change;
-use super::{Store, micros};
+use super::{SessionInfo, SessionState, Store, micros};
 use crate::model::count::COUNT_MAX;
 use crate::model::declarations::{DeclarationName, DeclarationSort, Declarations, Fingerprint};
 use crate::model::fleet::{FleetOverview, Load, Report, Reporter};
@@ -185,8 +185,12 @@ impl Store {
             return Ok(false);
         }
 
+        // A fleet's engines start only after the joining, so these sessions are those of others.
+        let earlier = self.sessions().await.unwrap_or_default();
+
         match self.acting("fleet.join", listed.name()).copy(main, listed.name()).await {
             Ok(None) => {
+                warn_of_earlier_engines(listed.name(), &earlier);
                 // The database has joined, so a failed comparison costs only the warning.
                 let _ = self.warn_of_own_settings(main, listed.name()).await;
                 Ok(true)
@@ -244,6 +248,18 @@ impl Store {
 
     async fn fleet_row(&self, query: Query<'_>) -> Result<Row, Error> {
         only(self.query(query).await?)
+    }
+}
+
+/// Names the engines that ran in a database before it joined. They read its name only at a start.
+fn warn_of_earlier_engines(name: &str, sessions: &[SessionInfo]) {
+    let engines = sessions.iter().filter(|one| one.is_engine && one.state == SessionState::Lives);
+    let processes = Vec::from_iter(engines.take(10).map(|one| one.name.as_str())).join(", ");
+    if !processes.is_empty() {
+        tracing::warn!(
+            "`{name}` has joined the fleet; restart the processes that already serve it, because \
+             until then their messages lack its name, and their {{database}} is `main`: {processes}"
+        );
     }
 }
 

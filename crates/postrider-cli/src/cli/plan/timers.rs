@@ -10,9 +10,8 @@ use postrider::admin::{Admin, Applied, Timer, WatchState};
 use super::file::File;
 use super::instance::Instance;
 use super::step::{Change, Step};
-use super::watches::is_missing_table;
+use super::watches::{is_missing_table, warn_of_missing_table};
 use crate::cli::failure::Failure;
-use crate::cli::fleet::note;
 use crate::cli::watch::snapshot;
 
 pub(super) const SECTION: &str = "timers";
@@ -55,7 +54,7 @@ async fn belongs_here(timer: &Timer, file: &File, instance: &Instance) -> Result
             Ok(true)
         }
         Err(error) if instance.is_main_of_fleet && is_missing_table(&error) => {
-            note(&format!("note: no timer in the main database: {error}"));
+            warn_of_missing_table("no timer", "sets no jobs", &error);
             Ok(false)
         }
         Err(error) => Err(Failure::from(error).prefixed(format!("{SECTION}.{}: ", timer.kind))),

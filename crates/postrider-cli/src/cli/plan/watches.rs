@@ -48,7 +48,7 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
                     && file.types.contains_key(&desired.watch.event_type) => {}
             // The main database of a fleet need not have the application's tables.
             Err(error) if instance.is_main_of_fleet && is_missing_table(&error) => {
-                note(&format!("note: not watched in the main database: {error}"));
+                warn_of_missing_table("not watched", "records no events", &error);
                 continue;
             }
             Err(error) => {
@@ -63,6 +63,15 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
         steps.extend(Step::between(SECTION, &name, now.as_ref(), desired));
     }
     Ok(steps)
+}
+
+/// Warns that a new database will not wait for a watch or timer, because `main` lacks it.
+pub(super) fn warn_of_missing_table(finding: &str, harm: &str, error: &postrider::Error) {
+    note(&format!(
+        "warning: {finding} in the main database: {error}; so a database that joins later {harm} \
+         for this table until you apply this file again; to make it wait for that, create the \
+         table in `main` too, even if it stays empty"
+    ));
 }
 
 pub(super) fn is_missing_table(error: &postrider::Error) -> bool {

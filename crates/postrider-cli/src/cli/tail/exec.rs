@@ -7,7 +7,7 @@
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
-use postrider::{Delivery, Job, Outcome};
+use postrider::{Delivery, FleetDatabase, Job, Outcome};
 use postrider_system::{ProcessTree, exit_signal};
 use serde_json::value::RawValue;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -29,6 +29,51 @@ pub(super) struct Script {
     pub(super) text: String,
     /// The development server's URL, which the command would not find in its environment.
     pub(super) database: Option<DatabaseUrl>,
+    pub(super) main_url: DatabaseUrl,
+}
+
+impl Script {
+    /// Returns the connection string of a fleet's database: a listed one, or else the main one.
+    fn url_of(&self, listed: Option<&FleetDatabase>) -> String {
+        let Some(listed) = listed else { return (*self.main_url).to_owned() };
+        listed.url().map_or_else(|| at_address(&self.main_url, listed.address()), str::to_owned)
+    }
+}
+
+/// Returns the connection string `main` with another host, port and database.
+fn at_address(main: &str, (host, port, dbname): (&str, u16, &str)) -> String {
+    let Some((scheme, rest)) = main.split_once("://") else {
+        // Of two values for a keyword, the last one counts.
+        let quoted = |text: &str| text.replace('\\', "\\\\").replace('\'', "\\'");
+        let no_address = if main.contains("hostaddr") { " hostaddr=''" } else { "" };
+        let host = quoted(host);
+        let dbname = quoted(dbname);
+        return format!("{main} host='{host}' port={port} dbname='{dbname}'{no_address}");
+    };
+
+    let authority = rest.split('/').next().unwrap_or_default();
+    let (login, place) = rest.split_at(authority.rfind('@').map_or(0, |at| at + 1));
+    let is_ipv6 = host.parse::<std::net::Ipv6Addr>().is_ok();
+    let host = if is_ipv6 { format!("[{host}]") } else { percent_encoded(host) };
+    let mut url = format!("{scheme}://{login}{host}:{port}/{}", percent_encoded(dbname));
+
+    let is_kept = |pair: &&str| {
+        !matches!(pair.split('=').next(), Some("host" | "hostaddr" | "port" | "dbname"))
+    };
+    let pairs = place.split_once('?').into_iter().flat_map(|(_, query)| query.split('&'));
+    for (index, pair) in pairs.filter(is_kept).enumerate() {
+        url.push(if index == 0 { '?' } else { '&' });
+        url.push_str(pair);
+    }
+    url
+}
+
+fn percent_encoded(text: &str) -> String {
+    let encode = |byte: u8| {
+        let is_plain = byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
+        if is_plain { char::from(byte).to_string() } else { format!("%{byte:02X}") }
+    };
+    text.bytes().map(encode).collect()
 }
 
 /// The command's standard input and additional environment variables.
@@ -52,7 +97,11 @@ pub(super) async fn for_event(
         ("POSTRIDER_EVENT_IDEMPOTENCY_KEY", delivery.idempotency_key().to_string()),
     ];
     variables.extend(delivery.replay_id().map(|id| ("POSTRIDER_EVENT_REPLAY_ID", id.to_string())));
-    variables.extend(database.map(|name| ("POSTRIDER_EVENT_DATABASE", name.to_owned())));
+    if let Some(name) = database {
+        let url = script.url_of(delivery.database().as_ref());
+        variables.push(("POSTRIDER_EVENT_DATABASE", name.to_owned()));
+        variables.push(("POSTRIDER_EVENT_DATABASE_URL", url));
+    }
 
     let line = serde_json::to_vec(&Line::of(delivery, database));
     run(script, Input { line, variables }).await
@@ -71,7 +120,11 @@ pub(super) async fn for_job(
         ("POSTRIDER_JOB_ATTEMPT", job.attempt.to_string()),
         ("POSTRIDER_JOB_IDEMPOTENCY_KEY", job.idempotency_key().to_string()),
     ];
-    variables.extend(database.map(|name| ("POSTRIDER_JOB_DATABASE", name.to_owned())));
+    if let Some(name) = database {
+        let url = script.url_of(job.database().as_ref());
+        variables.push(("POSTRIDER_JOB_DATABASE", name.to_owned()));
+        variables.push(("POSTRIDER_JOB_DATABASE_URL", url));
+    }
 
     run(script, Input { line, variables }).await
 }
@@ -167,5 +220,26 @@ async fn read_tail(stderr: Option<ChildStderr>, kept: &mut Vec<u8>) {
         let excess = kept.len().saturating_sub(REASON_BYTES);
         kept.drain(..excess);
         let _ = tokio::io::stderr().write_all(&buffer[..length]).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::at_address;
+
+    #[test]
+    fn a_database_that_is_listed_by_its_address_gets_the_login_and_the_options_of_main() {
+        for (main, host, expected) in [
+            ("postgres://u:p@a,b:1/main", "h", "postgres://u:p@h:6/it%27s"),
+            (
+                "postgresql://a?port=1&sslmode=require",
+                "::1",
+                "postgresql://[::1]:6/it%27s?sslmode=require",
+            ),
+            ("postgres:///main?host=/x&user=a@b", "/run", "postgres://%2Frun:6/it%27s?user=a@b"),
+            ("user=u dbname=main", "h", r"user=u dbname=main host='h' port=6 dbname='it\'s'"),
+        ] {
+            assert_eq!(at_address(main, (host, 6, "it's")), expected);
+        }
     }
 }
