@@ -1,6 +1,9 @@
 //! `postrider serve --once`.
 
+use std::process::Stdio;
+
 use serde_json::json;
+use tokio::io::AsyncWriteExt as _;
 
 use crate::program::{Program, Running, end};
 use crate::webhooks::KEY;
@@ -54,4 +57,31 @@ async fn a_single_run_names_the_due_work_that_it_cannot_take() {
     let run = program.ok(&["serve", "--once"]).await.says("work is due that this run cannot take");
     assert!(!run.out.contains("no work is scheduled"), "{}", run.out);
     run.complains("due work: mail (handler), webhook.");
+}
+
+#[tokio::test]
+async fn a_single_run_without_work_asks_for_a_daily_run() {
+    let program = Program::migrated().await;
+    program.ok(&["serve", "--once"]).await.says("maintenance needs a run within a day");
+
+    program.ok(&["jobs", "declare", "mail"]).await;
+    program.ok(&["jobs", "enqueue", "mail"]).await;
+    program.ok(&["serve", "--once"]).await.says("maintenance needs a run within a day");
+}
+
+#[tokio::test]
+async fn a_single_run_warns_of_the_jobs_that_it_cuts_off() {
+    let program = Program::migrated().await;
+    program.ok(&["jobs", "declare", "long"]).await;
+    program.ok(&["jobs", "enqueue", "long"]).await;
+    let mut child = program.command(&["pipe", "--once"]).stdin(Stdio::piped()).spawn().unwrap();
+    let mut input = child.stdin.take().unwrap();
+    let engine = Running::spawned(child);
+    let kinds = json!([{ "name": "long" }]);
+    let start = json!({ "type": "start", "protocol": 1, "kinds": kinds, "grace_ms": 0 });
+    input.write_all(format!("{start}\n").as_bytes()).await.unwrap();
+    engine.wait_for(r#""type":"job""#).await;
+
+    input.write_all(b"{\"type\":\"stop\"}\n").await.unwrap();
+    engine.wait_for("raise the deadline").await;
 }

@@ -349,7 +349,8 @@ impl Sessions {
             config.function_slots,
         );
         let isolation = Arc::clone(&config.isolation);
-        Worker { scheduler, leases, dispatchers, sinks, owner, context, isolation }
+        let is_single_run = config.is_single_run;
+        Worker { scheduler, leases, dispatchers, sinks, owner, context, isolation, is_single_run }
     }
 
     /// Creates a dispatcher for each declared subscription. Those of one queue share a capacity.

@@ -44,6 +44,7 @@ pub(super) struct Worker {
     pub(super) owner: Arc<Owner>,
     pub(super) context: SupervisorContext,
     pub(super) isolation: Arc<Isolation>,
+    pub(super) is_single_run: bool,
 }
 
 impl Worker {
@@ -163,7 +164,17 @@ impl Worker {
             () = running.closed() => {}
         }
         if tokio::time::timeout(limit, running.closed()).await.is_err() {
-            tracing::info!(jobs = running.receiver_count(), "stopping unfinished handlers");
+            let jobs = running.receiver_count();
+            if self.is_single_run {
+                // No attempt is used, so a job that outlasts every run would never be noticed.
+                tracing::warn!(
+                    jobs,
+                    "jobs had not finished at the end of this run, and start again in the next; \
+                     if that repeats, raise the deadline, or divide them into steps"
+                );
+            } else {
+                tracing::info!(jobs, "stopping unfinished handlers");
+            }
         }
 
         status.enter(Phase::Stopping);
