@@ -61,6 +61,11 @@ struct Member {
 }
 
 impl Databases {
+    /// Returns the handles of the databases that have been used.
+    pub(crate) fn connected(&self) -> Vec<Admin> {
+        lock(&self.0.members).values().filter_map(|member| member.admin.get().cloned()).collect()
+    }
+
     /// Reads the list now, and every five seconds until the last clone is dropped. `sinks` and
     /// `keys` are as in [`Admin::with_sinks`] and [`Admin::with_master_keys`].
     ///

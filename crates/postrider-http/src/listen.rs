@@ -45,6 +45,8 @@ const HEADERS_MAX: Duration = Duration::from_secs(30);
 const UNSENT_BYTES_MAX: usize = 128 * 1024;
 /// How long requests may take to finish at shutdown.
 const DRAIN_MAX: Duration = Duration::from_secs(5);
+/// How long storing the last counts may take at shutdown.
+const FLUSH_MAX: Duration = Duration::from_secs(2);
 /// The delay after a failed accept, for example because of too many open files.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
@@ -199,10 +201,19 @@ impl Server {
         self.stop.clone()
     }
 
-    /// Stops accepting connections and lets running requests finish.
+    /// Stops accepting connections, lets running requests finish, and stores the counts of pulls.
     pub async fn close(self) {
         self.stop.send_replace(true);
         self.accepting.close().await;
+
+        let flushing = async {
+            self.web.admin().flush_counts().await;
+            for admin in self.web.fleet().map(Databases::connected).unwrap_or_default() {
+                admin.flush_counts().await;
+            }
+        };
+        // A chart can bear the loss, so an outage does not hold up the shutdown.
+        let _ = tokio::time::timeout(FLUSH_MAX, flushing).await;
     }
 }
 

@@ -75,6 +75,11 @@ impl RedactedAdmin {
         self.with(self.unredacted.read_only())
     }
 
+    /// See [`Admin::flush_counts`].
+    pub(crate) async fn flush_counts(&self) {
+        self.unredacted.flush_counts().await;
+    }
+
     /// See [`Admin::on_behalf_of`].
     pub(crate) fn on_behalf_of(&self, actor: &str, via: Via) -> Self {
         self.with(self.unredacted.on_behalf_of(actor, via))

@@ -1,5 +1,6 @@
 //! Pulling over HTTP, and other long-polling requests.
 
+use nix::sys::signal::Signal;
 use reqwest::StatusCode;
 use serde_json::json;
 
@@ -145,4 +146,20 @@ async fn a_producer_sees_only_a_subscriptions_outcome_for_its_own_event() {
         let expected = json!({ "id": null, "fanned_out": true });
         assert_eq!((status, answer), (StatusCode::CREATED, expected), "{name}");
     }
+}
+
+#[tokio::test]
+async fn a_server_that_stops_stores_its_last_counts_of_pulls() {
+    let mut served = Served::start().await;
+    served.program.ok(&["types", "declare", "a", "--external"]).await;
+    served.program.ok(&["subscriptions", "create", "out", "--type", "a", "--sink", "pull"]).await;
+    served.program.ok(&["record", "a", "s"]).await;
+    let wanted = json!({ "wait_ms": 30_000 });
+    let (_, events) = read_json(served.post("/v1/subscriptions/out/pull", "", &wanted).await).await;
+    served.post("/v1/pull/acknowledge", "", &json!({ "receipts": [events[0]["receipt"]] })).await;
+
+    served.running.signal(Signal::SIGTERM);
+    assert_eq!(served.running.exit_code().await, 0);
+    let counted = "select coalesce(sum(completed), 0)::bigint from postrider.subscription_sample";
+    assert_eq!(served.program.count(counted).await, 1);
 }

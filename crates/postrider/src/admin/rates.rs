@@ -68,6 +68,12 @@ fn rates(samples: &[Sample]) -> Vec<Rate> {
 }
 
 impl Admin {
+    /// Stores the counts of the last pulls for the charts now, instead of a few seconds later. Call
+    /// it before a process that answers pulls exits. If it fails, those counts are lost.
+    pub async fn flush_counts(&self) {
+        self.store.write_tally().await;
+    }
+
     /// Returns one rate per `step` for the last `span`, at most a week. Engines take a sample every
     /// ten seconds; samples older than two hours are five minutes apart.
     ///
