@@ -148,6 +148,13 @@ impl Client {
         &self.connector.guard
     }
 
+    /// Returns whether the guard blocks an address that the target's host has now. It only looks up
+    /// the name, and returns false if that fails or takes longer than `deadline`.
+    pub async fn blocks(&self, target: &Target, deadline: Duration) -> bool {
+        let looking = self.connector.blocks(target.uri.host().unwrap_or_default());
+        tokio::time::timeout(deadline, looking).await.unwrap_or(false)
+    }
+
     /// Sends one request and reads the response. `deadline` covers the whole exchange.
     ///
     /// A response counts from its status line on. If the rest is invalid, short or late, the answer

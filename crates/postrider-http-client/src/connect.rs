@@ -61,6 +61,12 @@ pub(crate) struct Connector {
     pub(crate) proxy: Option<Arc<Proxy>>,
 }
 
+/// Returns the address of a host that needs no lookup.
+fn fixed_address(host: &str) -> Option<IpAddr> {
+    let literal = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
+    literal.ok().or_else(|| address::localhost(host))
+}
+
 impl Connector {
     async fn connect(self, uri: Uri) -> Result<TcpStream, Failure> {
         let host = uri.host().unwrap_or_default();
@@ -69,8 +75,7 @@ impl Connector {
             (None, Some("https")) => 443,
             (None, _) => 80,
         };
-        let literal = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
-        let addresses = match literal.ok().or_else(|| address::localhost(host)) {
+        let addresses = match fixed_address(host) {
             Some(address) => vec![address],
             None => match self.proxy.as_deref().filter(|proxy| proxy.is_guard) {
                 Some(proxy) => return dial_through(proxy, &[format!("{host}:{port}")]).await,
@@ -90,6 +95,16 @@ impl Connector {
         let stream = dial(addresses.collect()).await;
         stream
             .map_err(|why| Failure::new(FailureKind::Unreachable, format!("no connection: {why}")))
+    }
+
+    /// Returns whether `connect` would refuse the addresses that `host` has now.
+    pub(crate) async fn blocks(&self, host: &str) -> bool {
+        let addresses = match fixed_address(host) {
+            Some(address) => vec![address],
+            None if self.proxy.as_deref().is_some_and(|proxy| proxy.is_guard) => return false,
+            None => self.resolve(host).await.unwrap_or_default(),
+        };
+        !addresses.iter().all(|address| self.guard.admits(*address))
     }
 
     async fn resolve(&self, host: &str) -> Result<Vec<IpAddr>, Failure> {

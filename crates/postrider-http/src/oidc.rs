@@ -36,6 +36,11 @@ pub const PERSON_PREFIX: &str = "oidc:";
 /// The log target, which log filters refer to.
 const LOG: &str = "postrider::http::oidc";
 
+const PRIVATE_ACCOUNTS: &str = "Google also signs in private accounts that have a company \
+    address, even after their owners have left";
+const PRIVATE_ACCOUNTS_ADVICE: &str = "add hd=YOUR_DOMAIN to oidc_required_claims, or list \
+    people by the claim `sub` instead of `email`";
+
 /// The route that sends the browser to the provider.
 const START: &str = "/sign-in/oidc";
 /// The route to which the provider sends the browser back.
@@ -77,6 +82,24 @@ impl Oidc {
 
     fn settings(&self) -> &OidcSettings {
         &self.0.settings
+    }
+}
+
+/// Warns of what a server allows against expectation when it goes from one sign-in to another.
+pub(crate) fn warn_of_change(earlier: Option<&Oidc>, now: Option<&Oidc>) {
+    let now = now.map(Oidc::settings);
+    if now.is_some_and(OidcSettings::admits_private_accounts) {
+        tracing::warn!(target: LOG, hint = PRIVATE_ACCOUNTS_ADVICE, "{PRIVATE_ACCOUNTS}");
+    }
+
+    let is_narrowed =
+        |earlier: &Oidc| now.is_none_or(|now| now.is_narrower_than(earlier.settings()));
+    if earlier.is_some_and(is_narrowed) {
+        tracing::warn!(
+            target: LOG,
+            "people who are signed in keep their role until their session ends; to end it now, \
+             run: postrider tokens revoke {PERSON_PREFIX}NAME"
+        );
     }
 }
 

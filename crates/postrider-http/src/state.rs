@@ -58,6 +58,7 @@ impl Web {
         // Without a server there are no tokens to look up, so the stored key is not needed.
         let key = if observer.is_some() { admin.access_key().await? } else { secret().into() };
         let keys = Keys::new(key);
+        crate::oidc::warn_of_change(None, oidc.as_ref());
 
         let admin = observer.iter().fold(admin, Admin::woken_by);
         let throttle = Throttle::default();
@@ -125,6 +126,7 @@ impl Web {
 
     /// Replaces the sign-in with OpenID Connect. Open sessions are not affected.
     pub fn set_oidc(&self, oidc: Option<Oidc>) {
+        crate::oidc::warn_of_change(self.oidc().as_ref(), oidc.as_ref());
         *self.0.oidc.write().unwrap_or_else(PoisonError::into_inner) = oidc;
     }
 

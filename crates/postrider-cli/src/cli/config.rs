@@ -7,6 +7,7 @@
 mod origin;
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgMatches, Command, CommandFactory as _};
@@ -102,6 +103,21 @@ impl Config {
         let parsed = for_serve.apply(command.clone()).try_get_matches_from(["postrider", SERVER]);
         let mut matches = parsed.map_err(|error| self.usage_failure(&error))?;
         Ok(matches.remove_subcommand().map(|(_, matches)| matches).unwrap_or_default())
+    }
+
+    /// Returns the values that this process's `serve` gets with this file, by their keys. They may
+    /// be secret.
+    pub(super) fn running_values(&self) -> BTreeMap<String, Vec<OsString>> {
+        let command = Cli::command();
+        let parsed = self.apply(command.clone()).try_get_matches_from(std::env::args_os()).ok();
+        let matches = parsed.as_ref().and_then(|matches| matches.subcommand_matches(SERVER));
+
+        let value = |arg: &Arg| {
+            let key = arg.get_id().as_str();
+            let items = matches.and_then(|matches| matches.get_raw(key)).into_iter().flatten();
+            (key.to_owned(), items.map(ToOwned::to_owned).collect())
+        };
+        keys(&command).iter().map(value).collect()
     }
 
     /// Returns the settings that `serve` would use if started now without flags, and those that

@@ -22,7 +22,7 @@ use super::fleet;
 use super::output::{Output, safe};
 use super::serve::EngineArgs;
 use super::web::WebArgs;
-use super::webhooks::keys_from_config;
+use super::webhooks::{WebhookArgs, keys_from_config};
 
 const AFTER_HELP: &str = "\
 Checks the server, the connection, the schema, the processes, the backlog, jobs,
@@ -128,6 +128,9 @@ impl Doctor {
                 let finding = invalid_setting("settings", failure, advice);
                 diagnosis.add(Finding { level: Level::Warning, ..finding });
             }
+            if let Some(finding) = examine_alert_webhook(&context.config).await {
+                diagnosis.add(finding);
+            }
             if let Some(finding) = examine_sign_in(&context.config).await {
                 diagnosis.add(finding);
             }
@@ -160,6 +163,24 @@ fn withhold_error(finding: &mut Finding) {
     if let Some(found) = suffix.and_then(|suffix| finding.found.strip_suffix(&suffix)) {
         finding.found = found.to_owned();
     }
+}
+
+/// Returns a warning if `serve` could not send to its alert webhook. Sends nothing.
+async fn examine_alert_webhook(config: &Config) -> Option<Finding> {
+    let matches = config.serve_matches(&Cli::command()).ok()?;
+    let webhooks = WebhookArgs::from_arg_matches(&matches).ok()?.webhooks().ok()?;
+    let configured = WebArgs::from_arg_matches(&matches).ok()?.with_alert_webhook(webhooks);
+    let failure = match configured {
+        Ok(webhooks) => Failure::from(webhooks.check_alert_address().await.err()?),
+        Err(failure) => failure,
+    };
+
+    let advice = "correct the setting, or add the receiver's address to webhook_allow";
+    Some(Finding {
+        level: Level::Warning,
+        found: failure.message().to_owned(),
+        ..invalid_setting("alert webhook", &failure, advice)
+    })
 }
 
 /// Checks the sign-in with OpenID Connect that `serve` would offer, if any.

@@ -5,6 +5,8 @@
 //! unexpectedly, which is a bug. SIGTERM or SIGINT shuts down gracefully with code 0; a second
 //! signal exits immediately.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -299,6 +301,7 @@ async fn run_once(
     let webhooks = args.web.with_alert_webhook(args.webhooks.webhooks()?)?;
     let builder = builder(&args.engine, &webhooks, args.migrate, context)?;
     tokio::spawn(warn_of_omitted_sinks(context.database()?, context.schema.clone()));
+    tokio::spawn(warn_of_blocked_alerts(webhooks));
 
     let report = builder.run_once(deadline, signals.first()).await?;
     context.output.print(&report, once::describe)?;
@@ -314,9 +317,14 @@ struct ReloadedSite {
 /// Reloads the configuration on every SIGHUP.
 async fn reload(config: Config, site: Option<ReloadedSite>) {
     let Some(mut hangups) = ReloadSignal::listen() else { return };
+    let at_start = config.running_values();
+
     while hangups.next().await.is_some() {
         match reload_once(&config, site.as_ref()) {
-            Ok(()) => tracing::info!(target: LOG, "configuration reloaded"),
+            Ok(reloaded) => {
+                warn_of_unapplied(&at_start, &reloaded);
+                tracing::info!(target: LOG, "configuration reloaded");
+            }
             Err(failure) => {
                 tracing::error!(target: LOG, "configuration not reloaded: {}", failure.message());
             }
@@ -325,9 +333,10 @@ async fn reload(config: Config, site: Option<ReloadedSite>) {
 }
 
 /// Applies the reloadable settings from the file. Flags and environment variables still take
-/// precedence. Nothing changes if any setting is invalid.
-fn reload_once(config: &Config, site: Option<&ReloadedSite>) -> Result<(), Failure> {
-    let (global, args) = super::reparse_serve_args(&config.reload()?)?;
+/// precedence. Nothing changes if any setting is invalid. Returns the file's new contents.
+fn reload_once(config: &Config, site: Option<&ReloadedSite>) -> Result<Config, Failure> {
+    let reloaded = config.reload()?;
+    let (global, args) = super::reparse_serve_args(&reloaded)?;
     let oidc = match site {
         Some(ReloadedSite { address, .. }) => {
             args.web.oidc(Some(&Listen::At(address.to_string())))?
@@ -342,7 +351,32 @@ fn reload_once(config: &Config, site: Option<&ReloadedSite>) -> Result<(), Failu
         web.set_logo(args.web.portal_logo.clone());
         web.set_oidc(oidc);
     }
-    Ok(())
+    Ok(reloaded)
+}
+
+/// Returns whether [`reload_once`] applies a setting.
+fn is_reloadable(key: &str) -> bool {
+    matches!(key, "log" | "redact" | "base_path" | "panel_address")
+        || key.starts_with("portal_")
+        || key.starts_with("oidc_")
+}
+
+/// Names the settings that have changed since the start, and that a reload does not apply.
+fn warn_of_unapplied(at_start: &BTreeMap<String, Vec<OsString>>, reloaded: &Config) {
+    let mut changed = reloaded.running_values();
+    changed.retain(|key, value| !is_reloadable(key) && at_start.get(key) != Some(&*value));
+
+    if !changed.is_empty() {
+        let keys = Vec::from_iter(changed.into_keys()).join(", ");
+        tracing::warn!(target: LOG, "changed settings take effect only after a restart: {keys}");
+    }
+}
+
+/// Warns if no alert could arrive, which would otherwise show only with the first one.
+async fn warn_of_blocked_alerts(webhooks: Webhooks) {
+    if let Err(error) = webhooks.check_alert_address().await {
+        tracing::warn!(target: LOG, hint = error.hint(), "{error}");
+    }
 }
 
 /// Describes an engine with every sink and without handlers.
@@ -409,6 +443,7 @@ pub(super) async fn start(
     let keys = webhooks.keys()?;
     let webhooks = web.with_alert_webhook(webhooks.webhooks()?)?;
     let for_sources = bind_incoming(web, &webhooks).await?;
+    tokio::spawn(warn_of_blocked_alerts(webhooks.clone()));
 
     let engine = start_engine(args, &webhooks, migrate, context).await?;
     let others = Vec::new();

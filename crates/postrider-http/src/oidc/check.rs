@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use postrider::admin::{Finding, Level};
 
-use super::Oidc;
 use super::failure::Failure;
 use super::signature::{self, ALGORITHMS};
+use super::{Oidc, PRIVATE_ACCOUNTS, PRIVATE_ACCOUNTS_ADVICE};
 use crate::hashing;
 
 impl Oidc {
@@ -51,6 +51,11 @@ impl Oidc {
         if methods.is_some_and(|methods| !methods.iter().any(|method| method == "S256")) {
             let found = "the provider does not offer PKCE with S256".to_owned();
             return Ok(finding(Level::Warning, found, Some("enable it for the client")));
+        }
+
+        if self.settings().admits_private_accounts() {
+            let found = PRIVATE_ACCOUNTS.to_owned();
+            return Ok(finding(Level::Warning, found, Some(PRIVATE_ACCOUNTS_ADVICE)));
         }
 
         let issuer = self.settings().issuer.as_str();

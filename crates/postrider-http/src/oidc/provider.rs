@@ -213,10 +213,19 @@ impl Provider {
                     "{cause}; a private authority must be in oidc_ca_file"
                 )),
                 (FailureKind::Blocked, _) => Failure::Misconfigured(cause),
+                _ if is_proxy_set() => Failure::Unreachable(format!(
+                    "{cause}; sign-in does not use HTTPS_PROXY, so allow a direct connection"
+                )),
                 _ => Failure::Unreachable(cause),
             }
         })
     }
+}
+
+/// Returns whether the environment names a proxy, which suggests that direct connections fail.
+fn is_proxy_set() -> bool {
+    let is_set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
+    ["HTTPS_PROXY", "https_proxy"].into_iter().any(is_set)
 }
 
 pub(super) fn is_outage(status: u16) -> bool {

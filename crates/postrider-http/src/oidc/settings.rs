@@ -17,6 +17,8 @@ use crate::caller::is_loopback_host;
 /// The path of the discovery document, below the issuer.
 const DISCOVERY: &str = "/.well-known/openid-configuration";
 
+const GOOGLE: &str = "https://accounts.google.com";
+
 /// The shortest and the longest session.
 const LIFETIMES: RangeInclusive<Duration> =
     Duration::from_secs(60)..=Duration::from_secs(7 * 86_400);
@@ -83,6 +85,32 @@ impl OidcSettings {
         let others = self.scopes.iter().flat_map(|scopes| scopes.split_whitespace());
         let all = ["openid"].into_iter().chain(others.filter(|scope| *scope != "openid"));
         all.collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns whether a private Google account could get a role by a company's address. Google
+    /// verifies such an address once, and the account keeps it after its owner has left.
+    pub(super) fn admits_private_accounts(&self) -> bool {
+        let is_company_address = |group: &str| {
+            let domain = group.rsplit_once('@').map(|(_, domain)| domain.to_ascii_lowercase());
+            domain.is_some_and(|domain| domain != "gmail.com" && domain != "googlemail.com")
+        };
+
+        self.issuer.as_str() == GOOGLE
+            && self.groups_claims.iter().any(|claim| claim == "email")
+            && self.roles.iter().any(|(group, _)| is_company_address(group))
+            && !self.required_claims.iter().any(|claim| claim.name == "hd")
+    }
+
+    /// Returns whether somebody could lack a role that the `earlier` settings have given them.
+    pub(super) fn is_narrower_than(&self, earlier: &Self) -> bool {
+        let is_kept = |(group, role): &(String, Role)| {
+            self.roles.iter().any(|(other, now)| other == group && now.includes(*role))
+        };
+
+        self.issuer != earlier.issuer
+            || !earlier.roles.iter().all(is_kept)
+            || !earlier.groups_claims.iter().all(|claim| self.groups_claims.contains(claim))
+            || !self.required_claims.iter().all(|claim| earlier.required_claims.contains(claim))
     }
 
     pub(super) fn check(&self) -> Result<(), OidcError> {
@@ -230,5 +258,27 @@ impl FromStr for RequiredClaim {
             }
             _ => Err("expected CLAIM=VALUE, such as hd=example.com"),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_company_address_at_google_needs_the_claim_of_its_domain() {
+        let admits = |issuer: &str, group: &str, required: Option<&str>| {
+            let issuer = issuer.parse().unwrap();
+            let mut settings = OidcSettings::new(issuer, "c".to_owned(), WebAddress::default());
+            settings.groups_claims = vec!["email".to_owned()];
+            settings.roles = vec![(group.to_owned(), Role::Admin)];
+            settings.required_claims = Vec::from_iter(required.map(|claim| claim.parse().unwrap()));
+            settings.admits_private_accounts()
+        };
+
+        assert!(admits("https://accounts.google.com/", "ada@example.com", None));
+        assert!(!admits(GOOGLE, "ada@example.com", Some("hd=example.com")));
+        assert!(!admits(GOOGLE, "ada@GMail.com", None));
+        assert!(!admits("https://id.example.com", "ada@example.com", None));
     }
 }

@@ -4,7 +4,7 @@ use postrider_testkit::wait_until;
 use serde_json::Value;
 
 use crate::http::{Served, read_json};
-use crate::program::PATIENCE;
+use crate::program::{PATIENCE, Program, end};
 
 /// An event whose fan-out keeps failing.
 const POISONED: &str = "
@@ -33,5 +33,20 @@ async fn the_command_line_the_api_and_the_panel_report_the_same_alerts() {
     for path in ["/", "/alerts"] {
         let page = served.get(path, "").await.text().await.unwrap();
         assert!(page.contains(found) && page.contains("/events?state=poisoned"), "{path}: {page}");
+    }
+}
+
+#[tokio::test]
+async fn the_doctor_warns_of_an_alert_webhook_until_its_address_is_allowed() {
+    let program = Program::migrated().await;
+    let receiver = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}/", receiver.local_addr().unwrap());
+
+    for allowed in ["", "127.0.0.1"] {
+        let mut doctor = program.command(&["doctor"]);
+        doctor.env("POSTRIDER_ALERT_WEBHOOK", &url).env("POSTRIDER_WEBHOOK_ALLOW", allowed);
+        doctor.env("POSTRIDER_ALERT_WEBHOOK_SECRET", format!("whsec_{}", "abcd".repeat(8)));
+        let out = end(doctor).await.code(0).out;
+        assert_eq!(out.contains("warning  alert webhook"), allowed.is_empty(), "{out}");
     }
 }

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use postrider::ErrorKind;
 use postrider::admin::{Admin, Alert, AlertCause, AlertLimits};
+use postrider::webhook::{Client, Guard, Webhooks};
+use postrider_http_client::{Resolve, Resolving};
 
 use crate::fixture::Fixture;
 use crate::maintenance::keeper;
@@ -143,4 +145,27 @@ async fn samples_become_rates_and_thin_out_with_age() {
     let old = "select count(*) from postrider.sample where at < now() - interval '1 hour'";
     assert_eq!(fixture.count(old).await, 12);
     engine.shutdown().await;
+}
+
+/// Gives every name the loopback address.
+struct Loopback;
+
+impl Resolve for Loopback {
+    fn resolve(&self, _: String) -> Resolving {
+        Box::pin(async { Ok(vec![std::net::Ipv4Addr::LOCALHOST.into()]) })
+    }
+}
+
+#[tokio::test]
+async fn the_name_of_the_alert_webhook_is_judged_by_its_address_before_any_alert() {
+    let check = async |guard: Guard| {
+        let client = Client::with(guard, std::sync::Arc::new(Loopback), &[]);
+        let secret = format!("whsec_{}", "abcd".repeat(8));
+        let webhooks = Webhooks::new(None, client).tell_alerts("https://pager.test/", &secret);
+        webhooks.unwrap().check_alert_address().await
+    };
+
+    let blocked = check(Guard::default()).await.unwrap_err();
+    assert!(blocked.to_string().contains("no alert will arrive"), "{blocked}");
+    check(Guard::default().allow("127.0.0.1").unwrap()).await.unwrap();
 }

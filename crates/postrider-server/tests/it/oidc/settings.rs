@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 
 use nix::sys::signal::Signal;
+use postrider_testkit::wait_until;
 use serde_json::{Value, json};
 
 use super::provider::{CLIENT, Provider, SECRET};
 use super::visitor::Visitor;
 use super::{flags, serve};
 use crate::http::Served;
-use crate::program::{Program, command, end};
+use crate::program::{PATIENCE, Program, command, end};
 
 /// A file that goes with its test.
 struct File(PathBuf);
@@ -143,4 +144,55 @@ async fn the_doctor_tries_the_provider_and_the_client_and_hides_the_secret() {
     finds("off", "problem", "rejects the client id or secret").await;
     provider.behavior().client_login = "basic";
     finds("off", "ok", "responds").await;
+}
+
+#[tokio::test]
+async fn a_reload_names_what_it_leaves_as_it_was() {
+    let provider = Provider::start().await;
+    let file = File::with(&config(&provider, "oidc_viewer_groups = ['staff', 'guests']"));
+    let served = Served::serve(Program::migrated().await, &["-v", "--config", file.path()]).await;
+    let mut reloads = 0;
+    let mut warnings_after = async |settings: &str| {
+        let earlier = served.running.err().len();
+        std::fs::write(&file.0, config(&provider, settings)).unwrap();
+        served.running.signal(Signal::SIGHUP);
+        reloads += 1;
+        wait_until("the file is reloaded", PATIENCE, async || {
+            let log = served.running.err().concat();
+            (log.matches("configuration reloaded").count() == reloads).then_some(()).ok_or(log)
+        })
+        .await;
+        served.running.err()[earlier..].concat()
+    };
+    let restart = "after a restart";
+    let sessions = "keep their role";
+
+    // A flag overrides `webhook_allow`.
+    let wider = "oidc_viewer_groups = ['staff', 'guests', 'more']\nredact = 'email'\n\
+        webhook_allow = '127.0.0.2'";
+    let log = warnings_after(wider).await;
+    assert!(!log.contains(restart) && !log.contains(sessions), "{log}");
+
+    let log = warnings_after("oidc_viewer_groups = ['staff']\npool_size = 77").await;
+    assert!(log.contains(&format!("{restart}: pool_size")) && log.contains(sessions), "{log}");
+
+    let log = warnings_after("oidc_viewer_groups = ['staff']").await;
+    assert!(!log.contains(restart) && !log.contains(sessions), "{log}");
+}
+
+#[tokio::test]
+async fn an_unreachable_provider_is_reported_with_the_proxy_that_is_not_used() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let closing = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move { while listener.accept().await.is_ok() {} });
+    let program = Program::migrated().await;
+    let settings = "oidc_client_id = 'c'\noidc_viewer_groups = 'staff'";
+    let file = File::with(&format!("oidc_issuer = '{closing}'\n{settings}"));
+
+    for proxy in [closing.as_str(), ""] {
+        let mut doctor = program.command(&["doctor", "--config", file.path()]);
+        doctor.env("HTTPS_PROXY", proxy).env_remove("https_proxy");
+        let out = end(doctor).await.code(1).out;
+        assert_eq!(out.contains("sign-in does not use HTTPS_PROXY"), !proxy.is_empty(), "{out}");
+    }
 }
