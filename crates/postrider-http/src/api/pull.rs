@@ -101,6 +101,10 @@ struct LeasedEvent {
     receipt: String,
     /// The number of this attempt, 1 for the first.
     attempt: i32,
+    /// Whether the delivery has no attempt left after this one.
+    is_last_attempt: bool,
+    /// The id of the delivery's job, which is the same for every attempt.
+    job_id: i64,
     /// Whether this is a replay or a manual redelivery.
     is_replay: bool,
     /// The id of the replay, if any. Pass it as text to the inbox's `first_time`, as `replay`, to
@@ -117,7 +121,8 @@ struct LeasedEvent {
 }
 
 impl From<PulledDelivery> for LeasedEvent {
-    fn from(PulledDelivery { pulled, idempotency_key, timeout, .. }: PulledDelivery) -> Self {
+    fn from(delivery: PulledDelivery) -> Self {
+        let PulledDelivery { pulled, idempotency_key, timeout, .. } = delivery;
         let replay_id = pulled.replay_id();
         let Pulled { receipt, attempt, is_replay, mut event } = pulled;
         // A reserved header would keep the client from recording the event again.
@@ -127,6 +132,8 @@ impl From<PulledDelivery> for LeasedEvent {
         Self {
             receipt: receipt.to_string(),
             attempt,
+            is_last_attempt: delivery.is_last_attempt,
+            job_id: delivery.job_id,
             is_replay,
             replay_id,
             is_in_lane,

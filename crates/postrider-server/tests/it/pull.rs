@@ -19,6 +19,8 @@ async fn a_client_fetches_an_event_and_acknowledges_it_with_its_receipt() {
         read_json(served.post("/v1/subscriptions/out/pull", "", &wanted).await).await;
     assert_eq!(status, StatusCode::OK, "{events}");
     assert_eq!(events[0]["event"]["subject"], "order:1");
+    let job = served.program.client.query_one("select id from postrider.job", &[]).await.unwrap();
+    assert_eq!(events[0]["job_id"], job.get::<_, i64>(0));
     let receipts = json!({ "receipts": [events[0]["receipt"]] });
     for word in ["taken", "stale"] {
         let answer = read_json(served.post("/v1/pull/acknowledge", "", &receipts).await).await;
@@ -27,6 +29,34 @@ async fn a_client_fetches_an_event_and_acknowledges_it_with_its_receipt() {
     let odd = json!({ "receipts": ["1.2"] });
     let answer = served.post("/v1/pull/acknowledge", "", &odd).await;
     assert!(answer.status().is_client_error());
+}
+
+#[tokio::test]
+async fn a_pull_says_that_an_attempt_is_the_last_unless_a_failure_would_block_its_lane() {
+    let served = Served::start().await;
+    let program = &served.program;
+    program.ok(&["types", "declare", "order.placed", "--external"]).await;
+
+    let cases: [(&str, &[&str], bool); 3] = [
+        ("once", &["--max-attempts=1"], true),
+        ("twice", &["--max-attempts=2"], false),
+        ("blocking", &["--max-attempts=1", "--in-order=block"], false),
+    ];
+    for (name, policy, is_last) in cases {
+        let create = ["subscriptions", "create", name, "--type=order.*", "--sink=pull"];
+        program.ok(&[&create[..], policy].concat()).await;
+        program.ok(&["record", "order.placed", "order:1"]).await;
+
+        let kind = format!("{name}.job");
+        program.ok(&[&["jobs", "declare", &kind, "--sink=pull"][..], policy].concat()).await;
+        program.ok(&["jobs", "enqueue", &kind, "--key=order:1"]).await;
+
+        for path in [format!("/v1/subscriptions/{name}/pull"), format!("/v1/kinds/{kind}/pull")] {
+            let wanted = json!({ "wait_ms": 30_000 });
+            let (_, pulled) = read_json(served.post(&path, "", &wanted).await).await;
+            assert_eq!(pulled[0]["is_last_attempt"], is_last, "{path}: {pulled}");
+        }
+    }
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::{Backoff, Event, Headers, Payload};
+use postrider_core::{Backoff, Event, Headers, OnFailure, Payload};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
@@ -77,6 +77,13 @@ impl ClaimedJob {
     /// Whether this is a replay or a manual redelivery.
     pub(crate) fn is_replay(&self) -> bool {
         matches!(self.origin.as_str(), "replay" | "redeliver")
+    }
+
+    /// Whether the job has no attempt left after this one. A job that blocks its lane is retried
+    /// without end.
+    pub(crate) fn is_last_attempt(&self) -> bool {
+        let blocks_lane = self.lane.is_some_and(|lane| lane.on_failure == Some(OnFailure::Block));
+        self.budget.left <= 0 && !blocks_lane
     }
 }
 

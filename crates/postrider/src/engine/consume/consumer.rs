@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use postrider_core::{BoxFuture, DATABASE_HEADER, Event, OnFailure, Outgoing, REPLAY_ID_HEADER};
+use postrider_core::{BoxFuture, DATABASE_HEADER, Event, Outgoing, REPLAY_ID_HEADER};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
@@ -124,7 +124,7 @@ impl JobInput {
     /// Returns a job as the consumer of `subscription` sees it, or the error from reading its
     /// payload.
     pub(super) fn of(job: ClaimedJob, subscription: &Arc<str>) -> Result<Self, Error> {
-        let blocks_lane = job.lane.is_some_and(|lane| lane.on_failure == Some(OnFailure::Block));
+        let is_last_attempt = job.is_last_attempt();
         let is_replay = job.is_replay();
 
         Ok(Self {
@@ -133,8 +133,7 @@ impl JobInput {
             subscription_id: job.subscription_id,
             database: None,
             attempt: job.attempt,
-            // A job that blocks its lane is retried without end.
-            is_last_attempt: job.budget.left <= 0 && !blocks_lane,
+            is_last_attempt,
             is_isolated: false,
             step: job.budget.step,
             policy: job.policy,

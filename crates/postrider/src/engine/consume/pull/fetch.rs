@@ -65,6 +65,10 @@ pub struct PulledDelivery {
     pub idempotency_key: Uuid,
     /// The subscription's timeout for this attempt. The client enforces it, and the lease does not.
     pub timeout: Duration,
+    /// The id of the delivery's job, which is the same for every attempt.
+    pub job_id: i64,
+    /// Whether the delivery has no attempt left after this one.
+    pub is_last_attempt: bool,
 }
 
 /// An enqueued job leased to a client.
@@ -325,6 +329,7 @@ impl Admin {
             let lease = job.lease;
             let attempt = job.attempt;
             let is_replay = job.is_replay();
+            let is_last_attempt = job.is_last_attempt();
             let receipt = Receipt { session, lease, lane: job.lane.map(|lane| lane.id) };
             let unstarted = AttemptResult::of(&job, AttemptEnd::Unstarted);
             let run = unstarted.run();
@@ -350,9 +355,13 @@ impl Admin {
                     mark_replay(&mut event, job.replay_id);
                     let idempotency_key =
                         delivery_key(&event, job.policy.name_in_keys(name), job.own_key);
-                    let pulled = Pulled { receipt, attempt, is_replay, event };
-                    let timeout = job.policy.timeout;
-                    leased.events.push(PulledDelivery { pulled, idempotency_key, timeout });
+                    leased.events.push(PulledDelivery {
+                        pulled: Pulled { receipt, attempt, is_replay, event },
+                        idempotency_key,
+                        timeout: job.policy.timeout,
+                        job_id: lease.job_id,
+                        is_last_attempt,
+                    });
                 }
                 (Ok(JobPayload::Enqueued(enqueued)), Source::Enqueue) => {
                     leased.jobs.push(PulledJob {
@@ -368,7 +377,7 @@ impl Admin {
                         timeout_ms: u64::try_from(job.policy.timeout.as_millis())
                             .unwrap_or(u64::MAX),
                         is_in_lane: receipt.is_in_lane(),
-                        is_last_attempt: job.budget.left <= 0,
+                        is_last_attempt,
                         headers: enqueued.headers,
                         idempotency_key: enqueued.idempotency_key,
                     });
