@@ -3,8 +3,10 @@
 import asyncio
 import math
 import os
+import shutil
 import signal
 import subprocess
+import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from uuid import uuid4
@@ -210,3 +212,17 @@ async def test_an_interrupted_job_waits_for_its_thread(
         gate.set()
         assert (await server.ended(job))[0] == "cancelled"
     assert story == ["began", "cancelled", "ended"]
+
+
+@pytest.mark.parametrize(("init", "warnings"), [([], 1), (["sh", "-c", '"$@"; exit', "sh"], 0)])
+def test_a_worker_that_is_its_containers_first_process_is_warned(
+    project: Project, init: list[str], warnings: int
+) -> None:
+    container = ["unshare", "--map-root-user", "--pid", "--fork"]
+    if not shutil.which("unshare") or subprocess.run([*container, "true"], check=False).returncode:
+        pytest.skip("needs a namespace for processes")
+
+    worker = "from postrider_client import App; App().run_once(migrate=False)"
+    command = [*container, *init, sys.executable, "-c", worker]
+    output = project.run("-c", f"import os; os.execvp('unshare', {command!r})")
+    assert output.count("is its container's first process") == warnings

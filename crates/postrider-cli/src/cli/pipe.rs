@@ -31,6 +31,7 @@ Example:
 const CHECK_EVERY: Duration = Duration::from_millis(250);
 /// How long a stuck worker has to exit by itself.
 const EXIT_WITHIN: Duration = Duration::from_secs(5);
+const USE_AN_INIT: &str = "start it under an init, such as `tini` or that of `docker run --init`";
 
 /// Arguments of `pipe`.
 #[derive(Debug, clap::Args)]
@@ -73,6 +74,13 @@ pub(super) struct Args {
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let parent = Parent::find();
+    if args.kill_stuck_parent && parent.is_first_process() {
+        tracing::warn!(
+            "the worker is its container's first process, so it cannot be killed if a handler gets \
+             stuck; {USE_AN_INIT}"
+        );
+    }
+
     let mut is_stuck = false;
     let Err(failure) = serve(&args, context, parent.clone(), &mut is_stuck).await else {
         return Ok(ExitCode::SUCCESS);
@@ -88,6 +96,12 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             return Ok(failure.exit_code());
         }
         parent.kill();
+        if parent.is_first_process() {
+            return Err(failure.hint(format!(
+                "the worker did not exit, and a container's first process cannot be killed: \
+                 restart the container, and {USE_AN_INIT}"
+            )));
+        }
         return Err(failure.hint("the worker did not exit, and was killed"));
     }
 

@@ -78,6 +78,12 @@ impl Parent {
         getppid() != self.0
     }
 
+    /// Whether the parent is a container's first process, which nothing in the container can kill.
+    #[must_use]
+    pub fn is_first_process(&self) -> bool {
+        self.0.as_raw() == 1
+    }
+
     /// Ends the parent at once. On Linux, so do the programs that it has started in its process
     /// group since it started this one.
     pub fn kill(&self) {

@@ -94,6 +94,12 @@ impl Parent {
         self.0.as_deref().is_some_and(has_exited)
     }
 
+    /// Returns false: only Unix protects a container's first process from being killed.
+    #[must_use]
+    pub fn is_first_process(&self) -> bool {
+        false
+    }
+
     /// Ends the parent at once.
     pub fn kill(&self) {
         if let Some(parent) = &self.0 {
