@@ -350,13 +350,14 @@ def apply_runs(project: Project, subjects: str, **options: Any) -> tuple[list[st
         assert not any(map(batch.is_held_back, batch.deliveries))
 
         with psycopg.connect(DATABASE_URL) as tx:
-            for each in batch.deliveries:
-                if batch.is_held_back(each):
-                    batch.fail(each, Discard("has no effect"))
-                elif each.event.subject == "a:2" and each.attempt == 1:
+            for each in batch:
+                if each.event.subject == "a:2" and each.attempt == 1:
                     batch.fail(each, Retry("once"))
                 else:
                     tx.execute(f"insert into {table} (subject) values (%s)", [each.event.subject])
+
+            for each in filter(batch.is_held_back, batch.deliveries):
+                batch.fail(each, Discard("has no effect"))
             batch.complete(tx)
 
     testing, recorder = Testing(app), Recorder(schema=project.schema)

@@ -1,5 +1,6 @@
 """A result is the handler's value or an error with the true reason, and no value goes unheard."""
 
+import logging
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -15,6 +16,7 @@ from postrider_client import (
     Job,
     JobFailedError,
     JobKind,
+    JobLogHandler,
     OutputLostError,
     Worker,
 )
@@ -136,6 +138,26 @@ def test_the_value_of_a_batch_handler_is_reported(
     assert "the value that the handler of `lost.batch` returns is dropped" in caplog.text
 
 
+def test_a_batch_handler_is_warned_once_that_it_has_no_log_but_not_for_its_logger(
+    app: App, server: Server, caplog: pytest.LogCaptureFixture
+) -> None:
+    placed = app.event("lost.logged")
+    logger = logging.Logger("index")
+    logger.addHandler(JobLogHandler())
+
+    @app.batch_subscription("lost.log", placed, batch=10)
+    def index(batch: Batch) -> None:
+        logger.info("indexing")
+        for delivery in batch.deliveries:
+            delivery.log("indexed")
+
+    app.declare(migrate=False)
+    placed.record(server.db, "order:7", {})
+    placed.record(server.db, "order:8", {})
+    app.run_once(migrate=False)
+    assert caplog.text.count("`log` stores nothing in a batch handler") == 1
+
+
 @pytest.mark.parametrize(("options", "warnings"), [({}, 1), ({"store_outputs": False}, 0)])
 async def test_a_worker_over_http_warns_once_of_values_unless_it_is_told_to_drop_them(
     server: Server, caplog: pytest.LogCaptureFixture, options: dict[str, Any], warnings: int
@@ -148,6 +170,21 @@ async def test_a_worker_over_http_warns_once_of_values_unless_it_is_told_to_drop
     async with serving(worker):
         await until(lambda: not server.rows(f"select from job where id in {tuple(jobs)}"))
     assert caplog.text.count("returns is dropped: set `store_outputs`") == warnings
+
+
+@pytest.mark.parametrize("value", ["x" * 300_000, "\0", "\ud800", object()], ids=range(4))
+async def test_an_output_that_a_worker_over_http_cannot_store_is_an_error_of_result(
+    app: App, server: Server, value: object
+) -> None:
+    [job] = enqueue(server, "lost.stored", [1])
+    worker = Worker(server.url, token=server.token, store_outputs=True)
+    worker.job("lost.stored")(lambda job: value)
+    async with serving(worker):
+        assert await server.ended(job) == ("completed", 1, None)
+
+    kind: JobKind[Any, Any] = app.job("lost.stored")(lambda job: None)
+    with pytest.raises(OutputLostError):
+        await kind.result_async(job, timeout=PATIENCE)
 
 
 def test_the_status_and_the_error_of_a_job_say_why_it_has_ended(app: App, server: Server) -> None:

@@ -213,6 +213,7 @@ def test_sentry_gets_each_failed_attempt_once_and_nothing_else(result: Result) -
     [delivery] = [event for event in result.received.events if event not in jobs]
     assert delivery["tags"]["postrider.subscription"] == f"{result.way}.batch"
     assert "postrider.event_id" in delivery["tags"] and "index" in functions_of(delivery)
+    assert delivery["tags"]["postrider.job_id"].isdecimal()
     assert error_of(delivery)["mechanism"]["handled"] is False
 
 

@@ -87,6 +87,21 @@ async def test_gunicorn_serves_views_and_jobs_and_drains(
     assert project.rows("select count(*) from session") == [(1,)]
 
 
+@pytest.mark.parametrize(("master", "warnings"), [("getpid", 1), ("getppid", 0)])
+def test_a_start_in_uwsgis_master_is_warned_of(
+    project: Project, master: str, warnings: int
+) -> None:
+    script = f"""
+    import os, sys, types
+    from postrider_client import App
+    sys.modules["uwsgi"] = types.SimpleNamespace(masterpid=os.{master})
+
+    App().start(migrate=False, relay=False)
+    """
+    project.write("script.py", script)
+    assert project.run("script.py").count("only in uWSGI's master process") == warnings
+
+
 def test_gevents_patches_may_follow_the_import(project: Project) -> None:
     script = """
     import asyncio, threading

@@ -408,3 +408,24 @@ def test_a_pickle_of_an_earlier_version_loads() -> None:
     for module, name in [("_event", "Event"), ("_errors", "InvalidError"), ("_messages", "Job")]:
         loaded = pickle.loads(f"cpostrider_client.{module}\n{name}\n.".encode())
         assert loaded is getattr(postrider_client, name)
+
+
+@pytest.mark.parametrize(
+    ("options", "amount", "warnings"),
+    [({}, "49.90", 1), ({}, "49.95", 0), ({}, "1E+2", 0), ({"parse_float": Decimal}, "49.90", 0)],
+)
+def test_a_decimal_that_would_lose_its_trailing_zeros_is_warned_of_once(
+    project: Project,
+    caplog: pytest.LogCaptureFixture,
+    options: dict[str, Any],
+    amount: str,
+    warnings: int,
+) -> None:
+    app = App(schema=project.schema, **options)
+
+    @app.job("prices")
+    def prices(job: Job[list[Decimal]]) -> None: ...
+
+    app.declare(migrate=False)
+    prices.enqueue(project.db, [Decimal(amount)] * 2)
+    assert caplog.text.count("would arrive without its trailing zeros") == warnings

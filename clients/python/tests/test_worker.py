@@ -6,8 +6,10 @@ import signal
 import threading
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
+from dataclasses import dataclass
+from datetime import date
 from decimal import Decimal
-from typing import Any
+from typing import Any, Literal, TypedDict
 
 import pytest
 from conftest import PATIENCE, SCHEMA, Server, postrider, until
@@ -68,6 +70,59 @@ async def test_a_handler_chooses_the_outcome(server: Server) -> None:
         assert await server.ended(jobs[2]) == ("discarded", 1, "no")
         await until(lambda: state(server, jobs[3]) == ("pending", 1, 1))
         await until(lambda: state(server, jobs[4]) == ("pending", 0, 2))
+
+
+async def test_a_delivery_knows_its_last_attempt_and_is_warned_once_that_it_has_no_log(
+    server: Server, caplog: pytest.LogCaptureFixture
+) -> None:
+    postrider("types declare parcel.lost --external")
+    policy = "--max-attempts 2 --backoff 10ms"
+    postrider(f"subscriptions create parcels --type parcel.lost --sink pull {policy}")
+    recorder.record(server.db, "parcel.lost", "order:7", {})
+    worker, seen = new_worker(server), []
+
+    @worker.subscription("parcels")
+    def handle(delivery: Delivery) -> None:
+        delivery.log("trying")
+        seen.append(delivery.is_last_attempt)
+        raise Retry("busy")
+
+    async with serving(worker):
+        await until(lambda: len(seen) == 2)
+    assert seen == [False, True]
+    assert caplog.text.count("`log` stores nothing in a `Worker` over HTTP") == 1
+
+
+@dataclass
+class Order:
+    amount: int
+
+
+class Tree(TypedDict):
+    colour: Literal["red"] | None
+    children: "list[Tree]"
+
+
+class Booking(TypedDict):
+    days: list[date] | None
+
+
+def test_a_handler_that_expects_more_than_plain_json_is_warned(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    def typed(job: Job[Order]) -> None: ...
+    def nested(job: Job[Booking]) -> None: ...
+    def plain(job: Job[dict[str, Tree]]) -> None: ...
+    def unknown(job: "Job[Undefined]") -> None: ...  # type: ignore[name-defined]  # noqa: F821
+
+    worker = Worker()
+    for handler in (typed, nested, plain, unknown):
+        worker.job(handler.__name__)(handler)
+
+    assert [line.partition(", but")[0] for line in caplog.messages] == [
+        "the handler of `typed` expects Order",
+        "the handler of `nested` expects date",
+    ]
 
 
 async def test_threads_are_reused_and_hooks_run_in_them(server: Server) -> None:

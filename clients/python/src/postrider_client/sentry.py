@@ -94,8 +94,8 @@ def _tags(given: Given) -> dict[str, str]:
     else:
         tags = {"subscription": given.subscription, "attempt": given.attempt}
         tags |= {"event_type": given.event.type, "event_id": given.event.id}
-        if given._lease:
-            tags["job_id"] = given._lease.job_id
+        if given._job_id is not None:
+            tags["job_id"] = given._job_id
 
     if given.database.name != MAIN:
         tags["database"] = given.database.name

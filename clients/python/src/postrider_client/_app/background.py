@@ -63,6 +63,13 @@ class Background:
                 log.info("stopping an earlier worker of this app, because another starts")
                 earlier.stop()
 
+        # uWSGI has only one hook for forks, which the application may still replace.
+        if servers.is_uwsgis_master():
+            log.warning(
+                "the worker runs only in uWSGI's master process, so a stuck handler would end the "
+                "whole server: set `lazy-apps`, or call `start` in a function with `@postfork`"
+            )
+
         if servers.is_in_gunicorns_master():
             # Threads do not survive a fork, and a stuck handler must not end the master.
             log.info("the worker will start in each of gunicorn's worker processes")

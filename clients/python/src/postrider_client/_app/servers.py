@@ -1,5 +1,6 @@
 """Recognizes the processes of web servers that load an application, but must not run its jobs."""
 
+import os
 import sys
 import threading
 import traceback
@@ -35,6 +36,12 @@ def call_in_gunicorns_workers(function: Callable[[], None]) -> None:
         function()
 
     worker_class.load_wsgi = load_and_call
+
+
+def is_uwsgis_master() -> bool:
+    """Returns whether this process supervises uWSGI's workers, which it forks after the loading."""
+    master_pid = getattr(sys.modules.get("uwsgi"), "masterpid", None)
+    return master_pid is not None and master_pid() == os.getpid()
 
 
 def has_reloader() -> bool:

@@ -43,11 +43,16 @@ def refuse_if_strict(strict: bool | None, error: InvalidError) -> None:
 
 
 def warn_of_strict(difference: str) -> None:
+    warn_once(f"with `strict=True`, {difference}")
+
+
+def warn_once(problem: str) -> None:
+    """Warns once for each line of the application. The problem must contain no values."""
     line = calling_line()
-    place = (line, re.sub(r"\[\d+]", "", difference))
+    place = (line, re.sub(r"\[\d+]", "", problem))
     if place not in WARNED and len(WARNED) < PLACES_MAX:
         WARNED.add(place)
-        log.warning("%swith `strict=True`, %s", line, difference)
+        log.warning("%s%s", line, problem)
 
 
 def calling_line() -> str:

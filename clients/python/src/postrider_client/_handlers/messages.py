@@ -1,7 +1,7 @@
 """The jobs, deliveries and batches that handlers receive."""
 
 import threading
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -11,6 +11,7 @@ from uuid import UUID, uuid4, uuid5
 from .._base.errors import EngineError, invalid
 from .._base.fleet import Database
 from .._base.outcomes import STOPS, Interrupted, Suspended
+from .._base.strict import warn_once
 from .._base.threads import LazyEvent
 from .._recording.drivers import (
     AsyncConnection,
@@ -43,8 +44,7 @@ class Message(ChildMethods):
     Storing a new step normally gives the job a full set of attempts again. After the handler has
     read this field as true, it does not, because the handler may already have undone its work.
 
-    A process can die in the last attempt, so use `Policy.discard_event` for what must happen. This
-    is always false for a delivery to a `Worker`.
+    A process can die in the last attempt, so use `Policy.discard_event` for what must happen.
     """
     interrupted: threading.Event = field(default_factory=LazyEvent, repr=False, compare=False)
     """Is set when the handler must stop: after a timeout, a cancellation, a lost lease or a
@@ -238,9 +238,15 @@ class Message(ChildMethods):
         `data_bytes_max`, by default 256 KiB, but never over 1 MiB. A value that does not fit, or
         cannot be stored as JSON, is dropped and counted in `LogEntry.dropped`.
 
-        It does nothing in a batch handler, in a `Worker`, or for a job that a test has built.
+        A batch handler and a `Worker` have no log, so there it warns once and stores nothing. It
+        does nothing for a job that a test has built.
         """
-        self._append_to_log(value, None)
+        if self._is_pulled:
+            warn_once("`log` stores nothing in a `Worker` over HTTP: use `logging`, or an `App`")
+        elif self._lease and isinstance(self, Delivery) and self.batch:
+            warn_once("`log` stores nothing in a batch handler: use `logging`, or `subscription`")
+        else:
+            self._append_to_log(value, None)
 
     def _append_to_log(self, value: object, level: Level | None) -> None:
         if self._lease and not (isinstance(self, Delivery) and self.batch):
@@ -348,6 +354,7 @@ class Delivery(Message, Generic[T]):
     """The name of the subscription, for example for a hook that serves many handlers."""
     batch: "Batch[T] | None" = field(default=None, init=False, repr=False, compare=False)
     """The batch that contains this delivery if a batch handler gets it, and otherwise None."""
+    _job_id: int | None = field(default=None, repr=False, compare=False)
 
     def _tenant(self) -> str:
         return self.event.tenant
@@ -365,13 +372,14 @@ class Batch(Generic[T]):
 
     A call with a single delivery fails as an ordinary handler does.
 
+    A loop over the batch gives its deliveries in order. It skips those that a failure holds back,
+    also if that failure comes during the loop.
+
     ```python
     @app.batch_subscription("ledger", account_moved, pipelined=True)
     def book(batch: Batch[Move]) -> None:
         with psycopg.connect(DATABASE_URL) as connection:
-            for delivery in batch.deliveries:
-                if batch.is_held_back(delivery):
-                    continue
+            for delivery in batch:
                 if not add_entry(connection, delivery.event):
                     batch.fail(delivery, Retry("the account is locked"))
             batch.complete(connection)
@@ -401,7 +409,8 @@ class Batch(Generic[T]):
         """The deliveries to handle. In a pipelined subscription, those of a key are in order.
 
         A delivery whose payload does not fit its type has already failed, and is left out. So are
-        those that it holds back.
+        those that it holds back. Those that `fail` holds back stay here, so loop over the batch
+        itself if you call that.
         """
         self.subscription = self._first.subscription
         """The name of the subscription that all of the deliveries belong to."""
@@ -411,6 +420,10 @@ class Batch(Generic[T]):
         """Is set when the handler must stop. It must then raise; see `raise_if_interrupted`."""
         for delivery in self._all:
             delivery.batch, delivery.interrupted = self, self.interrupted
+
+    def __iter__(self) -> Iterator[Delivery[T]]:
+        """Yields each delivery that is not held back when its turn comes."""
+        return (each for each in self.deliveries if not self.is_held_back(each))
 
     @property
     def failures(self) -> list[tuple[Delivery[T], Exception]]:
@@ -448,7 +461,7 @@ class Batch(Generic[T]):
         """Returns whether to skip a delivery, because an earlier one of its key has failed.
 
         Such a delivery is not completed, and comes again after the failed one. This happens only
-        with `SubscriptionOptions.pipelined`. Ask just before you handle each delivery.
+        with `SubscriptionOptions.pipelined`. A loop over the batch skips such deliveries by itself.
 
         Raises:
             InvalidError: The delivery is not of this batch.
@@ -583,6 +596,7 @@ def to_delivery(fields: dict[str, Any]) -> Delivery:
         is_replay=fields["is_replay"],
         replay_id=fields.get("replay_id"),
         subscription=fields["subscription"],
+        _job_id=fields.get("job_id", fields.get("id")),
     )
 
 

@@ -29,6 +29,7 @@ from .._handlers.messages import Batch, Delivery, Job, check_batch, to_delivery,
 from .._handlers.monitoring import flush
 from .._handlers.signals import exit_now, run_until_signal
 from .._values.json import DEFAULT_CODEC, copied, exact_float, loads
+from .._values.models import annotated_class
 from .acknowledgements import RECEIPTS_MAX, Answers
 from .attempt import DONE, RETURNED, STOPPING, Attempt, Outcome
 from .client import Api, UnavailableError, backoff
@@ -346,6 +347,14 @@ class Worker:
             problem = f"times batch must be at most {RUNNING_MAX} for all handlers, got {jobs}"
             raise invalid("concurrency", problem)
         self._sources[source.name] = source
+
+        if model := annotated_class(source.handler.function):
+            log.warning(
+                "the handler of `%s` expects %s, but a `Worker` gives it plain JSON: annotate the "
+                "payload as that, and convert it in the handler",
+                source.name,
+                model.__name__,
+            )
 
     def _description(self) -> dict[str, object]:
         names: dict[str, list[str]] = {"kinds": [], "subscriptions": []}

@@ -14,7 +14,7 @@ from types import NoneType
 from typing import Any, Literal, NamedTuple, TypeVar, get_args, get_origin
 
 from .._base.errors import InvalidError, invalid
-from .._base.strict import is_strict, refuse_if_strict
+from .._base.strict import is_strict, refuse_if_strict, warn_once
 from .annotations import (
     field_types,
     has_fields,
@@ -147,6 +147,19 @@ def compare(whole_sent: Any, whole_arrived: Any, whole: Place, rules: Rules) -> 
             kind = type(part)
             if kind not in SCALARS or kind is not type(sent_part) or part != sent_part:
                 pending.append((sent_part, part, Place(place, arrived, key)))
+            elif kind is Decimal:
+                warn_of_lost_zeros(sent_part, part, Place(place, arrived, key))
+
+    if type(whole_sent) is type(whole_arrived) is Decimal:
+        warn_of_lost_zeros(whole_sent, whole_arrived, whole)
+
+
+def warn_of_lost_zeros(sent: Decimal, arrived: Decimal, place: Place) -> None:
+    """A fraction that is read as a `float` first keeps its value, but not its trailing zeros."""
+    # Of two equal numbers, the one with more trailing zeros comes first in this order.
+    if sent == arrived and sent.compare_total_mag(arrived) < 0:
+        advice = "to keep them, create the app with `parse_float=Decimal`"
+        warn_once(f"{place}: this Decimal would arrive without its trailing zeros; {advice}")
 
 
 def is_converted(sent: Any, arrived: Any, place: Place, rules: Rules) -> bool:

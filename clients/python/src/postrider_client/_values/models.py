@@ -94,6 +94,28 @@ def annotated_parser(handler: Callable[..., object]) -> Parser:
     return TypedParser(arguments[0], parse_optional)
 
 
+def annotated_class(handler: Callable[..., object]) -> type | None:
+    """Returns a class that JSON lacks, if the `T` of a handler's `Job[T]` has or contains one."""
+    try:
+        models = list(get_args(first_parameter_type(handler)))
+        for model in models:
+            origin = get_origin(model) or model
+            if isinstance(origin, type) and is_foreign_to_json(origin):
+                return origin
+
+            inner = field_types(origin).values() if has_fields(origin) else get_args(model)
+            models += [each for each in (unwrapped(model), *inner) if each not in models]
+    except Exception:
+        # An annotation may name what only a type checker knows.
+        return None
+    return None
+
+
+def is_foreign_to_json(model: type) -> bool:
+    is_record = dataclasses.is_dataclass(model) or hasattr(model, "model_validate")
+    return is_record or issubclass(model, Enum | UUID | date | time | timedelta)
+
+
 def parser(model: Any) -> Parser:
     """Returns the parser for a type, which is `unchanged` if the type allows any JSON."""
     parse = part_parser(model, {})
