@@ -62,6 +62,20 @@ test("a value that is lost", async (t) => {
   });
 });
 
+test("a batch handler is warned once that it has no log", async (t) => {
+  const { app, db, logged } = await project(t);
+  const placed = app.event("placed");
+  app.batchSubscription("logging", placed, { batch: 10 }, (batch) => {
+    for (const delivery of batch.deliveries) delivery.log("indexed");
+  });
+  await app.declare({ migrate: false });
+
+  await placed.record(db, "order:7", {});
+  await placed.record(db, "order:8", {});
+  await app.runOnce({ migrate: false });
+  assert.equal(logged.filter((line) => line.includes("nothing in a batch handler")).length, 1);
+});
+
 test("the status and the error of a job say why it has ended", async (t) => {
   const { app, db } = await project(t);
   const late = app.job("late", () => {});

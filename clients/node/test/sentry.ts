@@ -11,9 +11,12 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { App } from "../src/index.js";
+import { Scope } from "../src/handlers/scope.js";
+import { SentryReporter } from "../src/handlers/sentry.js";
+import { App, Discard, type Job, type SentrySdk, Worker } from "../src/index.js";
 import { PACKAGE, startPulling, workshop } from "./processes.js";
-import { db, postrider, recorder, rows, until } from "./server.js";
+import * as standIn from "./sentry-stand-in.js";
+import { db, postrider, recorder, rows, server, until } from "./server.js";
 import { installOnce, TOOLCHAINS } from "./tools.js";
 
 const COMMAND = fileURLToPath(new URL("../src/command.js", import.meta.url));
@@ -227,6 +230,57 @@ test("each failed attempt over HTTP reaches Sentry once", async (t) => {
     "reported 1 Error: lost",
     "reported-late 1 Interrupted: timed out after 50 ms",
   ]);
+});
+
+/** An SDK in this process, which keeps the tags of its events and sends nothing. */
+function collectingSdk() {
+  const flush = async () => {};
+  const tags: Record<string, unknown>[] = [];
+  const captureException = () => standIn.withScope((scope) => tags.push(scope.tags));
+  return { tags, sdk: { ...standIn, captureException, flush } as unknown as SentrySdk };
+}
+
+test("the report of a delivery over HTTP has the id of its job", async () => {
+  postrider("types declare parcel.reported --external");
+  postrider("subscriptions create tagged --type parcel.reported --sink pull");
+  postrider("subscriptions create tagged-batch --type parcel.reported --sink pull");
+  await recorder.record(db, "parcel.reported", "order:7", {});
+
+  const { tags, sdk } = collectingSdk();
+  const discard = () => Promise.reject(new Discard("no"));
+  const worker = new Worker({ ...server, sentry: sdk, logger: { warn() {}, error() {} } })
+    .subscription("tagged", discard)
+    .batchSubscription("tagged-batch", discard, { batch: 2 });
+
+  const serving = worker.serve();
+  await until(() => tags.length, 2);
+  worker.stop();
+  await serving;
+
+  const jobs = await rows(`select j.id::text from job_history j
+    join subscription s on s.id = j.subscription_id where s.name like 'tagged%'`);
+  assert.deepEqual(new Set(tags.map((each) => each["postrider.job_id"])), new Set(jobs.flat()));
+});
+
+test("the reports that are dropped while Sentry does not answer are counted in the log", async () => {
+  const logged: string[] = [];
+  const logger = { warn: (line: string) => logged.push(line), error() {} };
+  const { tags, sdk } = collectingSdk();
+  const reporter = new SentryReporter(sdk, logger, () => undefined);
+
+  // Nothing is sent within one turn of the event loop.
+  for (let id = 0; id < 2_004; id++) {
+    const scope = new Scope("job", logger);
+    scope.run(() => reporter.hook({ id, kind: "mail" } as Job, async () => {}), assert.fail);
+    scope.end();
+    const ending = { thrown: new Error("no") };
+    scope.conclude({ ending, fault: undefined, interruption: undefined, hasTimedOut: false });
+  }
+  assert.match(logged.join(), /^over 2000 reports wait for Sentry[^;]*; is it reachable\?$/);
+
+  await reporter.flush();
+  assert.equal(tags.length, 2_001);
+  assert.deepEqual(logged.slice(1), ["no more reports wait for Sentry; 3 were dropped"]);
 });
 
 test("the option `sentry` refuses anything but the SDK", () => {

@@ -49,11 +49,14 @@ for (const [name, options] of [
 
     const tx = await pool.connect();
     await tx.query("begin");
-    for (const each of batch.deliveries) {
+    for (const each of batch) {
       const { subject } = each.event;
-      if (batch.isHeldBack(each)) batch.fail(each, new Discard("has no effect"));
-      else if (subject === "a:2" && each.attempt === 1) batch.fail(each, new Retry("once"));
+      if (subject === "a:2" && each.attempt === 1) batch.fail(each, new Retry("once"));
       else await tx.query("insert into public.applied values ($1, $2)", [name, subject]);
+    }
+
+    for (const each of batch.deliveries.filter(batch.isHeldBack)) {
+      batch.fail(each, new Discard("has no effect"));
     }
 
     await batch.complete(tx);

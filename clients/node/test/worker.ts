@@ -70,6 +70,26 @@ async function hang({ signal }: { signal: AbortSignal }): Promise<void> {
   signal.throwIfAborted();
 }
 
+test("a delivery knows its last attempt, and is warned once that it has no log", async (t) => {
+  postrider("types declare parcel.lost --external");
+  postrider(
+    "subscriptions create parcels --type parcel.lost --sink pull --max-attempts 2 --backoff 10ms",
+  );
+  await recorder.record(db, "parcel.lost", "order:7", {});
+
+  const seen: unknown[] = [];
+  const worker = newWorker().subscription("parcels", (delivery) => {
+    delivery.log?.("trying");
+    seen.push(delivery.isLastAttempt);
+    throw new Retry("busy");
+  });
+  serve(t, worker);
+
+  await until(() => seen.length, 2);
+  assert.deepEqual(seen, [false, true]);
+  assert.equal(logged.match(/`parcels` calls `log`, which stores nothing in a worker/g)?.length, 1);
+});
+
 test("a handler chooses the outcome", async (t) => {
   const retry = new Retry("x", { delayMs: 3_600_000 });
   const errors = [null, new TypeError("\ud800"), new Discard("no"), retry, new Snooze(7_200_000)];

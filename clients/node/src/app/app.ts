@@ -255,7 +255,8 @@ export class App<Strict extends boolean = boolean> {
     this.#recorder = new Recorder({ schema, strict: this.#rules.isStrict });
 
     const { sentry } = options;
-    this.#reporter = sentry === undefined ? undefined : new SentryReporter(sentry, jobIdOfDelivery);
+    this.#reporter =
+      sentry === undefined ? undefined : new SentryReporter(sentry, this.#logger, jobIdOfDelivery);
     if (this.#reporter) this.around(this.#reporter.hook);
   }
 
@@ -462,8 +463,8 @@ export class App<Strict extends boolean = boolean> {
    * | throws {@link Snooze} | All other deliveries are postponed |
    * | throws or times out | Each of several deliveries runs again alone, without using an attempt |
    *
-   * With `pipelined: true`, a call can have several events of one key, in order. Skip those for
-   * which {@link Batch.isHeldBack} is true.
+   * With `pipelined: true`, a call can have several events of one key, in order. Loop over the
+   * batch itself, which skips those that a failure holds back.
    *
    * @example
    * ```ts

@@ -1,6 +1,7 @@
 // The jobs and deliveries that an app's handlers receive.
 
 import type { Database, DatabaseFields } from "../base/fleet.js";
+import type { Rules } from "../base/strict.js";
 import { BatchOf } from "../handlers/batch.js";
 import { type JobLog, replaceLog } from "../handlers/job-log.js";
 import type { Batch, Delivery, Job, Received } from "../handlers/messages.js";
@@ -15,6 +16,7 @@ import type { LineId } from "../steps/requests.js";
 interface Run {
   readonly database: Database;
   readonly controller: AbortController;
+  readonly rules: Rules;
   readonly steps: Checkpoints;
   readonly checkpoints: Checkpoints | undefined;
   readonly log: JobLog | undefined;
@@ -186,7 +188,7 @@ export class RunningBatchOf extends BatchOf implements RunningBatch {
   readonly #lines: ReadonlyMap<Delivery | undefined, Line>;
 
   constructor(line: BatchLine, run: Run, isPipelined = false) {
-    super(line.subscription, line.deliveries, run.controller.signal, isPipelined);
+    super(line.subscription, line.deliveries, run.controller.signal, run.rules, isPipelined);
     this.#run = run;
     this.#lines = new Map(line.deliveries.map((each, index) => [this.all[index], each]));
   }

@@ -2,10 +2,11 @@
 
 import { invalid } from "../base/errors.js";
 import type { Database } from "../base/fleet.js";
+import type { Rules } from "../base/strict.js";
 import { type Event, toEvent } from "../recording/events.js";
 import { stepKey } from "../steps/idempotency.js";
 import { refusedSteps } from "../steps/methods.js";
-import { logNothing, replaceLog } from "./job-log.js";
+import { missingLog, replaceLog } from "./job-log.js";
 import type { Batch, Delivery, DeliveryFields } from "./messages.js";
 
 const BATCH_MAX = 1_000;
@@ -20,6 +21,7 @@ export function checkBatch(batch: unknown): void {
 class Member<T> implements Delivery<T> {
   /** Not enumerable, so that a delivery can be logged or written as JSON. */
   readonly #batch: Batch<T>;
+  readonly #rules: Rules;
   event: Event<T>;
   attempt: number;
   isLastAttempt?: boolean;
@@ -33,8 +35,9 @@ class Member<T> implements Delivery<T> {
     Object.defineProperties(Member.prototype, NO_STEPS);
   }
 
-  constructor(fields: DeliveryFields<T>, batch: Batch<T>) {
+  constructor(fields: DeliveryFields<T>, batch: Batch<T>, rules: Rules) {
     this.#batch = batch;
+    this.#rules = rules;
     this.event = toEvent(fields.event);
     this.attempt = fields.attempt;
     if (fields.is_last_attempt !== undefined) this.isLastAttempt = fields.is_last_attempt;
@@ -54,7 +57,7 @@ class Member<T> implements Delivery<T> {
   }
 
   get log(): (value: unknown) => void {
-    return logNothing;
+    return missingLog(this.subscription, "a batch handler", this.#rules);
   }
 
   set log(value: unknown) {
@@ -85,18 +88,23 @@ export class BatchOf<T = unknown> implements Batch<T> {
     subscription: string,
     given: readonly DeliveryFields<T>[],
     signal: AbortSignal,
+    rules: Rules,
     isPipelined = false,
   ) {
     this.#isPipelined = isPipelined;
     this.subscription = subscription;
     this.signal = signal;
-    this.all = given.map((each) => new Member(each, this));
+    this.all = given.map((each) => new Member(each, this, rules));
     this.deliveries = [...this.all];
   }
 
   /** What hooks get, so that every hook works for batches too. */
   get first(): Delivery<T> {
     return this.all[0] as Delivery<T>;
+  }
+
+  *[Symbol.iterator](): Iterator<Batch<T>["deliveries"][number]> {
+    for (const each of this.deliveries) if (!this.#heldBack.has(each)) yield each;
   }
 
   readonly fail = (delivery: Delivery<T>, error: unknown): void => {

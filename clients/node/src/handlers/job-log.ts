@@ -101,8 +101,14 @@ export class JobLog {
   }
 }
 
-/** Stands for `log` where there is none, so that one handler can run anywhere. */
-export function logNothing(): void {}
+/** Stands for `log` where there is none. It only warns, so that one handler can run anywhere. */
+export function missingLog(name: string, place: string, rules: Rules): () => void {
+  return () =>
+    rules.warn(
+      `the handler of \`${name}\` calls \`log\`, which stores nothing in ${place}: use your logger`,
+      `${name} has no log`,
+    );
+}
 
 /** Lets a hook keep a logger of its own in `log`, which a getter alone would refuse. */
 export function replaceLog(message: object, value: unknown): void {

@@ -1,10 +1,11 @@
 // The deliveries and jobs that handlers and their hooks receive.
 
 import type { Database } from "../base/fleet.js";
+import type { Rules } from "../base/strict.js";
 import { type Event, type EventFields, toEvent } from "../recording/events.js";
 import { stepKey } from "../steps/idempotency.js";
 import type { Steps, WorkflowSteps } from "../steps/methods.js";
-import { logNothing } from "./job-log.js";
+import { missingLog } from "./job-log.js";
 
 interface Message {
   /** The number of this attempt, beginning with 1. */
@@ -12,7 +13,7 @@ interface Message {
 
   /**
    * Whether a failure of this attempt discards the job. It is missing for an event that a
-   * {@link Worker} has pulled over HTTP.
+   * {@link Worker} has pulled from a server older than version 0.4.
    */
   isLastAttempt?: boolean;
 
@@ -52,8 +53,8 @@ interface Message {
 
   /**
    * Appends a JSON value to the job's log, which any process can read with {@link JobKind.follow}.
-   * The log outlasts retries. This call never waits and never throws. In a batch handler and in a
-   * {@link Worker} over HTTP it does nothing.
+   * The log outlasts retries. This call never waits and never throws. A batch handler and a
+   * {@link Worker} over HTTP have no log, so there it warns once and stores nothing.
    *
    * An entry is dropped, and counted in {@link LogEntry.dropped}, in these cases:
    *
@@ -77,7 +78,7 @@ type Supplied =
  * The plain types, such as {@link RunningJob}, leave some members optional or out, so that a test
  * can build such an object by hand. `Received` makes `headers`, `enqueuedAt`, `idempotencyKey`,
  * `stepIdempotencyKey`, `log`, `subscription` and `isHeldBack` required. To a job or a delivery it
- * also adds the {@link WorkflowSteps}.
+ * also adds the {@link WorkflowSteps}, and it makes a {@link Batch} iterable.
  *
  * @example
  * ```ts
@@ -89,6 +90,7 @@ type Supplied =
  */
 export type Received<M> = M extends { deliveries: readonly (infer Member)[] }
   ? { readonly deliveries: readonly Received<Member>[] } & M &
+      Iterable<Received<Member>> &
       Required<Pick<M, Extract<keyof M, "isHeldBack">>>
   : M & Required<Pick<M, Extract<keyof M, Supplied>>> & (M extends Steps ? WorkflowSteps : unknown);
 
@@ -125,6 +127,9 @@ export interface Delivery<T = unknown> extends Message {
 /**
  * The deliveries for one call of a batch handler. When the handler returns, all are completed
  * except those that it has passed to `fail`, and those that are held back.
+ *
+ * The batch that a handler gets is iterable. A loop over it gives the deliveries in order, and
+ * skips those that a failure holds back, also if that failure comes during the loop.
  * @typeParam T - The type of the events' payloads.
  * @category Handlers
  */
@@ -141,6 +146,7 @@ export interface Batch<T = unknown> {
   /**
    * The deliveries to handle. They may belong to different tenants. A delivery whose payload does
    * not fit its schema has failed before the call and is left out, as are those that it holds back.
+   * Those that `fail` holds back stay here, so loop over the batch itself if you call that.
    */
   readonly deliveries: readonly (Delivery<T> & { subscription: string })[];
 
@@ -159,7 +165,7 @@ export interface Batch<T = unknown> {
    *
    * @example
    * ```ts
-   * for (const delivery of batch.deliveries) {
+   * for (const delivery of batch) {
    *   await index(delivery.event).catch((error) => batch.fail(delivery, error));
    * }
    * ```
@@ -171,15 +177,8 @@ export interface Batch<T = unknown> {
   /**
    * Returns whether to skip a delivery, because an earlier one of its key has failed in this call.
    * A held-back delivery is not completed, cannot fail, and comes again after the failed one. That
-   * happens only in a `pipelined` subscription of an {@link App}.
-   *
-   * @example
-   * ```ts
-   * for (const delivery of batch.deliveries) {
-   *   if (batch.isHeldBack(delivery)) continue;
-   *   await book(delivery.event).catch((error) => batch.fail(delivery, error));
-   * }
-   * ```
+   * happens only in a `pipelined` subscription of an {@link App}. A loop over the batch skips such
+   * deliveries by itself.
    * @throws An {@link InvalidError} if the delivery is not of this batch.
    */
   isHeldBack?(this: void, delivery: Delivery<T>): boolean;
@@ -261,6 +260,7 @@ export interface DeliveryFields<T> {
 export interface PulledEvent<T> extends DeliveryFields<T> {
   receipt: string;
   is_in_lane: boolean;
+  job_id?: number;
   timeout_ms?: number;
 }
 
@@ -284,30 +284,39 @@ export function toDelivery<T>(
   subscription: string,
   pulled: DeliveryFields<T>,
   signal: AbortSignal,
+  rules: Rules,
 ): Delivery<T> {
   const { attempt, is_replay: isReplay, replay_id: replayId = null } = pulled;
   const event = toEvent(pulled.event);
 
-  return supplied({ event, subscription, attempt, isReplay, replayId, signal }, pulled);
+  const delivery: Delivery<T> = { event, subscription, attempt, isReplay, replayId, signal };
+  if (pulled.is_last_attempt !== undefined) delivery.isLastAttempt = pulled.is_last_attempt;
+  return supplied(delivery, subscription, pulled, rules);
 }
 
-export function toJob<T>(pulled: PulledJob<T>, signal: AbortSignal): Job<T> {
+export function toJob<T>(pulled: PulledJob<T>, signal: AbortSignal, rules: Rules): Job<T> {
   const { id, kind, attempt, tenant, key, is_last_attempt: isLastAttempt } = pulled;
   const tickAt = pulled.tick_at === null ? null : new Date(pulled.tick_at);
   const given = { arguments: pulled.arguments, headers: pulled.headers ?? {}, tenant, key };
 
   const job: Job<T> = { id, kind, ...given, attempt, isLastAttempt, tickAt, signal };
   if (pulled.enqueued_at) job.enqueuedAt = new Date(pulled.enqueued_at);
-  return supplied(job, pulled);
+  return supplied(job, kind, pulled, rules);
 }
 
 /** Adds the idempotency keys and `log`. The functions are not enumerable, as in an app's jobs. */
-function supplied<M extends Message>(message: M, pulled: { idempotency_key: string }): M {
+function supplied<M extends Message>(
+  message: M,
+  handlerName: string,
+  pulled: { idempotency_key: string },
+  rules: Rules,
+): M {
   const key = pulled.idempotency_key;
   message.idempotencyKey = key;
+  const log = missingLog(handlerName, "a worker over HTTP", rules);
 
   return Object.defineProperties(message, {
     stepIdempotencyKey: { value: (name: string) => stepKey(key, name), configurable: true },
-    log: { value: logNothing, writable: true, configurable: true },
+    log: { value: log, writable: true, configurable: true },
   });
 }

@@ -7,6 +7,7 @@ import { AsyncResource } from "node:async_hooks";
 import { invalid } from "../base/errors.js";
 import { Suspended } from "../base/outcomes.js";
 import { isError } from "../values/losses.js";
+import type { Logger } from "../values/report.js";
 import type { Hook } from "./messages.js";
 import { type Delivery, databaseOf, type Job } from "./messages.js";
 import { Scope, UnhandledError } from "./scope.js";
@@ -17,6 +18,7 @@ const EVENTS_AT_ONCE = 32;
 /** Further events are dropped, so that a Sentry that is down does not fill the memory. */
 const WAITING_MAX = 2_000;
 const SEND_WITHIN_MS = 10_000;
+const DROPPING = `over ${WAITING_MAX} reports wait for Sentry, so some are dropped; is it reachable?`;
 
 /**
  * The module `@sentry/node`, or one that is built on it, such as `@sentry/nestjs`. Pass the whole
@@ -60,22 +62,26 @@ interface SentryEvent {
   fingerprint?: string[];
 }
 
-/** Returns the id of a delivery's job. A worker over HTTP is not told it. */
+/** Returns the id of a delivery's job. A server before version 0.4 does not send it over HTTP. */
 type JobIdOf = (delivery: Delivery) => number | undefined;
 
 export class SentryReporter {
   readonly #sdk: SentrySdk;
-  readonly #jobIdOf: JobIdOf | undefined;
+  readonly #logger: Logger;
+  readonly #jobIdOf: JobIdOf;
   /** Each hands one event to the SDK. */
   readonly #waiting: (() => void)[] = [];
   #sending: Promise<void> | undefined;
+  /** The events that were dropped since none was waiting. */
+  #dropped = 0;
 
-  constructor(sdk: SentrySdk, jobIdOf?: JobIdOf) {
+  constructor(sdk: SentrySdk, logger: Logger, jobIdOf: JobIdOf) {
     if (typeof sdk?.withIsolationScope !== "function") {
       throw invalid("sentry", 'must be the SDK, from `import * as Sentry from "@sentry/node"`');
     }
 
     this.#sdk = sdk;
+    this.#logger = logger;
     this.#jobIdOf = jobIdOf;
   }
 
@@ -121,7 +127,7 @@ export class SentryReporter {
     const attempt = { "postrider.attempt": `${message.attempt}` };
     if ("kind" in message) return { "postrider.job_id": `${message.id}`, ...attempt };
 
-    const [{ id, type }, jobId] = [message.event, this.#jobIdOf?.(message)];
+    const [{ id, type }, jobId] = [message.event, this.#jobIdOf(message)];
     const tags = { "postrider.event_id": id, "postrider.event_type": type, ...attempt };
 
     return jobId === undefined ? tags : { ...tags, "postrider.job_id": `${jobId}` };
@@ -144,7 +150,11 @@ export class SentryReporter {
       if (typeof error === "object" && error) Reflect.deleteProperty(error, "__sentry_captured__");
     };
 
-    if (this.#waiting.length >= WAITING_MAX) return;
+    if (this.#waiting.length >= WAITING_MAX) {
+      if (this.#dropped++ === 0) this.#logger.warn(DROPPING);
+      return;
+    }
+
     this.#waiting.push(AsyncResource.bind(() => this.#sdk.withScope(capture)));
     this.#sending ??= this.#send();
   }
@@ -159,6 +169,11 @@ export class SentryReporter {
     }
 
     this.#sending = undefined;
+
+    if (this.#dropped > 0) {
+      this.#logger.warn(`no more reports wait for Sentry; ${this.#dropped} were dropped`);
+      this.#dropped = 0;
+    }
   }
 }
 

@@ -185,9 +185,12 @@ interface Source {
 export class Worker {
   readonly #api: Api;
   readonly #context: Context;
+  readonly #rules: Rules;
   readonly #presence: Presence;
   readonly #answers: Answers;
   readonly #reporter: SentryReporter | undefined;
+  /** For the reporter. A server before version 0.4 does not send them. */
+  readonly #jobIds = new WeakMap<Delivery, number | undefined>();
   readonly #name: string;
   readonly #leaseMs: number;
   readonly #graceMs: number;
@@ -212,11 +215,14 @@ export class Worker {
     this.#graceMs = milliseconds("graceMs", options.graceMs ?? 20_000, 0, DAY);
     this.#stuckAfterMs = milliseconds("stuckAfterMs", options.stuckAfterMs ?? 600_000, 0, DAY);
     this.#context = { logger, storeOutputs: options.storeOutputs };
+    this.#rules = new Rules(undefined, logger);
     const terms = { leaseMs: this.#leaseMs, stuckAfterMs: this.#stuckAfterMs, logger };
     this.#presence = new Presence(this.#api, terms);
     this.#answers = new Answers(this.#api, logger);
 
-    this.#reporter = options.sentry === undefined ? undefined : new SentryReporter(options.sentry);
+    const { sentry } = options;
+    const jobIdOf = (delivery: Delivery) => this.#jobIds.get(delivery);
+    this.#reporter = sentry === undefined ? undefined : new SentryReporter(sentry, logger, jobIdOf);
     if (this.#reporter) this.around(this.#reporter.hook);
   }
 
@@ -247,7 +253,7 @@ export class Worker {
         job.is_last_attempt && !job.is_in_lane
           ? Math.min(this.#stuckAfterMs, CLEANUP_MS)
           : this.#stuckAfterMs,
-      handle: (signal) => this.#call(handler, toJob(job, signal)),
+      handle: (signal) => this.#call(handler, toJob(job, signal, this.#rules)),
     }));
   }
 
@@ -276,7 +282,11 @@ export class Worker {
     return this.#add("subscriptions", name, handler, options, (pulled: PulledEvent<T>) => ({
       ...leasedEvent(name, pulled),
       timeoutMs: timeoutOf(pulled),
-      handle: (signal) => this.#call(handler, toDelivery(name, pulled, signal)),
+      handle: (signal) => {
+        const delivery = toDelivery(name, pulled, signal, this.#rules);
+        this.#jobIds.set(delivery, pulled.job_id);
+        return this.#call(handler, delivery);
+      },
     }));
   }
 
@@ -293,7 +303,7 @@ export class Worker {
    */
   batchSubscription<T = unknown>(
     name: string,
-    handler: (batch: Batch<T>) => unknown,
+    handler: (batch: Batch<T> & Iterable<Batch<T>["deliveries"][number]>) => unknown,
     options: HandlerOptions & {
       /** The most deliveries in one call, from 2 to 1,000. Over HTTP, a call gets at most 500. */
       batch: number;
@@ -307,13 +317,15 @@ export class Worker {
     checkBatch(options?.batch);
     const timeoutOf = timeouts(options.timeoutMs);
     const start = (pulled: PulledEvent<T>[], signal: AbortSignal) => {
-      const batch = new BatchOf<unknown>(name, pulled, signal);
+      const batch = new BatchOf<T>(name, pulled, signal, this.#rules);
+      for (const [index, each] of batch.all.entries())
+        this.#jobIds.set(each, pulled[index]?.job_id);
+
       const call = async () => {
-        const output = await this.#within(batch.first, () => handler(batch as Batch<T>));
-        const rules = new Rules(undefined, this.#context.logger);
-        warnOfDroppedOutput(name, output, BATCH_HAS_NO_OUTPUT, rules);
+        const output = await this.#within(batch.first, () => handler(batch));
+        warnOfDroppedOutput(name, output, BATCH_HAS_NO_OUTPUT, this.#rules);
       };
-      return { batch, ended: call() };
+      return { batch: batch as BatchOf, ended: call() };
     };
     const alone = (pulled: PulledEvent<T>): Leased => ({
       ...leasedEvent(name, pulled),
