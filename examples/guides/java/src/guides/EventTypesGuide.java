@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 import io.github.postrider.EventType;
+import io.github.postrider.SchemaCheck;
 
 import static guides.Support.postrider;
 
@@ -15,7 +16,7 @@ final class EventTypesGuide {
 		// [start declare]
 		var placed = EventType.of("order.placed", Object.class)
 			.description("A customer has placed an order.")
-			.schema(Files.readString(Path.of("order.json")), /* isEnforced= */ true)
+			.schema(Files.readString(Path.of("order.json")), SchemaCheck.ENFORCE)
 			.version(2);
 
 		postrider.worker().type(placed).declare();

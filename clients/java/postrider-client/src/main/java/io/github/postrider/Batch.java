@@ -1,5 +1,6 @@
 package io.github.postrider;
 
+import java.util.Iterator;
 import java.util.List;
 
 /**
@@ -9,8 +10,8 @@ import java.util.List;
  *
  * <pre>{@code
  * handlers.batchSubscription(Subscription.of("ledger", MOVED).pipelined(), batch -> {
- *     for (Delivery<Move> delivery : batch.deliveries()) {
- *         if (!batch.isHeldBack(delivery) && !ledger.add(delivery.data())) {
+ *     for (Delivery<Move> delivery : batch) {
+ *         if (!ledger.add(delivery.data())) {
  *             batch.fail(delivery, new IllegalStateException("the account is closed"));
  *         }
  *     }
@@ -26,14 +27,24 @@ import java.util.List;
  *
  * @param <T> the class of the payloads
  */
-public interface Batch<T> extends Attempt {
+public interface Batch<T> extends Attempt, Iterable<Delivery<T>> {
 
 	/**
 	 * Returns the deliveries in order. A delivery whose payload does not fit its class
 	 * has failed before the call, and is left out. So are the deliveries that it holds
-	 * back.
+	 * back. Those that {@link #fail fail} holds back stay in the list, so loop over the
+	 * batch itself if you call that.
 	 */
 	List<Delivery<T>> deliveries();
+
+	/**
+	 * Gives the deliveries in order, and skips each that {@linkplain #isHeldBack is held
+	 * back} when its turn comes.
+	 */
+	@Override
+	default Iterator<Delivery<T>> iterator() {
+		return deliveries().stream().filter((each) -> !isHeldBack(each)).iterator();
+	}
 
 	/**
 	 * Ends one delivery as if its own handler had thrown the error. For example, a

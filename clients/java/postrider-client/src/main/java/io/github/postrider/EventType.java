@@ -1,5 +1,7 @@
 package io.github.postrider;
 
+import java.util.Locale;
+
 /**
  * An event type and the class of its payload. Keep it in a constant that senders and
  * handlers share. It is immutable: each option returns a copy.
@@ -92,14 +94,22 @@ public final class EventType<T> {
 	 * Sets the JSON Schema (2020-12) of the payload. By default there is none. Storing
 	 * the declaration fails if the schema has a keyword that the database cannot check.
 	 * @param json the schema's text
-	 * @param isEnforced if true, the database refuses a payload that violates the schema,
-	 * with the kind {@link PostriderException.Kind#INVALID INVALID} ({@code PR002}). If
-	 * false, the schema is only documentation
+	 * @param check what happens to a payload that violates the schema
+	 * @throws IllegalArgumentException if the text is not JSON
+	 */
+	public EventType<T> schema(String json, SchemaCheck check) {
+		JsonObject described = declaration.withJson("schema", JsonCheck.compact(json))
+			.with("check", check.name().toLowerCase(Locale.ROOT));
+		return new EventType<>(name, payload, payloadTypes, described);
+	}
+
+	/**
+	 * Sets the JSON Schema of the payload, with the check {@link SchemaCheck#ENFORCE} or
+	 * {@link SchemaCheck#OFF}.
 	 * @throws IllegalArgumentException if the text is not JSON
 	 */
 	public EventType<T> schema(String json, boolean isEnforced) {
-		JsonObject described = declaration.withJson("schema", JsonCheck.compact(json));
-		return new EventType<>(name, payload, payloadTypes, described.with("check", isEnforced ? "enforce" : "off"));
+		return schema(json, isEnforced ? SchemaCheck.ENFORCE : SchemaCheck.OFF);
 	}
 
 	/**

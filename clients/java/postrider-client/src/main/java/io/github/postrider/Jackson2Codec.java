@@ -7,15 +7,20 @@ import java.util.List;
 import java.util.Set;
 
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.PropertyName;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClassResolver;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import io.github.postrider.JacksonOmissions.Accessor;
+import io.github.postrider.MissingPrimitives.Property;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +36,8 @@ public final class Jackson2Codec implements JsonCodec {
 	private final ObjectWriter writer;
 
 	private final ObjectReader reader;
+
+	private final MissingPrimitives missing = new MissingPrimitives(this::propertiesOf);
 
 	/**
 	 * Creates a mapper with the modules on the class path. It ignores unknown properties,
@@ -71,7 +78,9 @@ public final class Jackson2Codec implements JsonCodec {
 
 	@Override
 	public @Nullable Object read(String json, Type type) throws IOException {
-		return reader.forType(reader.getTypeFactory().constructType(type)).readValue(json);
+		Object value = reader.forType(reader.getTypeFactory().constructType(type)).readValue(json);
+		missing.check(value, json);
+		return value;
 	}
 
 	@Override
@@ -84,6 +93,28 @@ public final class Jackson2Codec implements JsonCodec {
 			.forEach((method) -> accessors.add(new Accessor(method.getName(), method::getAnnotation)));
 		return JacksonOmissions.find(type, annotated::getAnnotation, accessors,
 				(other) -> annotated(other)::getAnnotation);
+	}
+
+	private List<Property> propertiesOf(Class<?> type) {
+		DeserializationConfig config = reader.getConfig();
+		BeanDescription record = config.introspect(config.constructType(type));
+		Set<String> omitted = omittedFields(type);
+
+		List<Property> properties = new ArrayList<>();
+		for (BeanPropertyDefinition property : record.findProperties()) {
+			if (!property.hasConstructorParameter() || omitted.contains(property.getInternalName())) {
+				continue;
+			}
+
+			List<String> names = new ArrayList<>(List.of(property.getName()));
+			List<PropertyName> aliases = config.getAnnotationIntrospector()
+				.findPropertyAliases(property.getConstructorParameter());
+			if (aliases != null) {
+				aliases.forEach((alias) -> names.add(alias.getSimpleName()));
+			}
+			properties.add(new Property(property.getInternalName(), names, property.getMetadata().hasDefaultValue()));
+		}
+		return properties;
 	}
 
 	private AnnotatedClass annotated(Class<?> type) {

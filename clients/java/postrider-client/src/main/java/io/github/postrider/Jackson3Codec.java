@@ -6,16 +6,23 @@ import java.util.List;
 import java.util.Set;
 
 import io.github.postrider.JacksonOmissions.Accessor;
+import io.github.postrider.MissingPrimitives.Property;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.introspect.AnnotatedClassResolver;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.introspect.ClassIntrospector;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -31,6 +38,8 @@ public final class Jackson3Codec implements JsonCodec {
 	private final ObjectWriter writer;
 
 	private final ObjectReader reader;
+
+	private final MissingPrimitives missing = new MissingPrimitives(this::propertiesOf);
 
 	/**
 	 * Creates a mapper with the modules on the class path. It ignores unknown properties,
@@ -70,7 +79,9 @@ public final class Jackson3Codec implements JsonCodec {
 
 	@Override
 	public @Nullable Object read(String json, Type type) {
-		return reader.forType(reader.typeFactory().constructType(type)).readValue(json);
+		Object value = reader.forType(reader.typeFactory().constructType(type)).readValue(json);
+		missing.check(value, json);
+		return value;
 	}
 
 	@Override
@@ -83,6 +94,31 @@ public final class Jackson3Codec implements JsonCodec {
 			.forEach((method) -> accessors.add(new Accessor(method.getName(), method::getAnnotation)));
 		return JacksonOmissions.find(type, annotated::getAnnotation, accessors,
 				(other) -> annotated(other)::getAnnotation);
+	}
+
+	private List<Property> propertiesOf(Class<?> type) {
+		DeserializationConfig config = reader.getConfig();
+		ClassIntrospector introspector = config.classIntrospectorInstance();
+		JavaType resolved = config.constructType(type);
+		BeanDescription record = introspector.introspectForDeserialization(resolved,
+				introspector.introspectClassAnnotations(resolved));
+		Set<String> omitted = omittedFields(type);
+
+		List<Property> properties = new ArrayList<>();
+		for (BeanPropertyDefinition property : record.findProperties()) {
+			if (!property.hasConstructorParameter() || omitted.contains(property.getInternalName())) {
+				continue;
+			}
+
+			List<String> names = new ArrayList<>(List.of(property.getName()));
+			List<PropertyName> aliases = config.getAnnotationIntrospector()
+				.findPropertyAliases(config, property.getConstructorParameter());
+			if (aliases != null) {
+				aliases.forEach((alias) -> names.add(alias.getSimpleName()));
+			}
+			properties.add(new Property(property.getInternalName(), names, property.getMetadata().hasDefaultValue()));
+		}
+		return properties;
 	}
 
 	private AnnotatedClass annotated(Class<?> type) {

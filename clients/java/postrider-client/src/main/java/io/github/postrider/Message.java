@@ -355,7 +355,7 @@ public interface Message extends Attempt {
 	 * A log takes 10,000 entries and by default 1 MiB, and one entry may have a quarter
 	 * of that. A value that exceeds a limit, or cannot be written as JSON, is
 	 * {@linkplain LogEntry#dropped counted as dropped}. Only operators can read the log
-	 * of a delivery, and a delivery in a batch has none.
+	 * of a delivery, and a delivery in a batch has none, so there it warns once.
 	 */
 	default void log(@Nullable Object value) {
 		// A test's own implementation has no log.

@@ -165,7 +165,12 @@ abstract class RunningMessage extends RunningAttempt implements Message {
 
 	@Override
 	public void log(@Nullable Object value) {
-		if (lease.log != null) {
+		if (isInBatch) {
+			String warning = "the handler of `" + line.text("subscription")
+					+ "` calls `log`, which stores nothing in a batch handler: use your logger";
+			lease.values.strictness.warn(warning, warning);
+		}
+		else if (lease.log != null) {
 			lease.log.append(value);
 		}
 	}

@@ -46,6 +46,9 @@ final class Session {
 	/** An engine that a signal stops at its very start sends no report. */
 	private volatile RunReport report = new RunReport(false, Instant.now(), 0, 0, 0);
 
+	/** A part of the report, which its released record cannot gain. */
+	volatile boolean hasUntakenWork;
+
 	private volatile @Nullable Rehearsal rehearsal;
 
 	private volatile @Nullable PostriderException failure;
@@ -125,7 +128,10 @@ final class Session {
 				readyOrEnded.countDown();
 			}
 			case "password" -> passwords.take(line);
-			case "report" -> report = RunReport.of(line);
+			case "report" -> {
+				report = RunReport.of(line);
+				hasUntakenWork = line.flag("has_untaken_work");
+			}
 			case "rehearsal" -> rehearsal = Rehearsal.of(line);
 			case "error" -> failure = program.failure(Kind.ENGINE, line, passwords.lastError);
 			default -> dispatcher.take(line);

@@ -23,6 +23,14 @@ public final class SingleRun implements AutoCloseable {
 		return worker.session.report();
 	}
 
+	/**
+	 * Returns whether work was due that this run could not take, such as a job that only
+	 * another worker handles. The log names that work. Call this after {@link #await}.
+	 */
+	public boolean hasUntakenWork() {
+		return worker.session.hasUntakenWork;
+	}
+
 	/** Stops gracefully, as {@link Worker#close} does. */
 	@Override
 	public void close() {

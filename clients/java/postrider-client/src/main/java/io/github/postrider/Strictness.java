@@ -40,8 +40,13 @@ final class Strictness {
 		if (isOn) {
 			throw new PostriderException(Kind.INVALID, problem);
 		}
+		warn(key, "with `strict`, this would be refused: " + problem);
+	}
+
+	/** Warns unless it has for this key, with or without {@code strict}. */
+	void warn(String key, String warning) {
 		if (warned.size() < WARNINGS_MAX && warned.add(key)) {
-			Failures.LOG.log(Level.WARNING, "with `strict`, this would be refused: " + problem);
+			Failures.LOG.log(Level.WARNING, warning);
 		}
 	}
 

@@ -152,7 +152,8 @@ public final class Subscription<T> {
 	 * <p>
 	 * It is off by default. It implies {@link Policy.OnFailure#BLOCK} and batches of 500,
 	 * unless you set others. A batch handler gets several events of a key in one call,
-	 * and must skip those that are {@linkplain Batch#isHeldBack held back}.
+	 * and a loop over the batch skips those that are {@linkplain Batch#isHeldBack held
+	 * back}.
 	 */
 	public Subscription<T> pipelined() {
 		return with("pipelined", true);

@@ -38,6 +38,25 @@ class HostedTest extends DatabaseTest {
 	}
 
 	@Test
+	void aSingleRunSaysWhetherItHasLeftWorkToOthers() throws Exception {
+		JobKind<Integer> elsewhere = JobKind.of("elsewhere", Integer.class);
+		worker.job(elsewhere, (job) -> {
+		}).declare();
+		execute("update postrider.session set ended_at = now(), end_reason = 'stopped' where ended_at is null");
+		postrider.enqueue(db, elsewhere.job(1));
+
+		assertThat(leavesWork(postrider.worker().migrate(false))).isTrue();
+		assertThat(leavesWork(worker)).isFalse();
+	}
+
+	private static boolean leavesWork(Worker.Builder builder) {
+		try (SingleRun run = builder.startOnce(HOUR)) {
+			run.await();
+			return run.hasUntakenWork();
+		}
+	}
+
+	@Test
 	void theErrorOfACallbackIsTheCauseAndItsTextIsNotRepeated() {
 		Postrider failing = with((login) -> {
 			throw new IOException("hunter2");

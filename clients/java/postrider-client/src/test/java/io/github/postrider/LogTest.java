@@ -8,9 +8,16 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.logging.StreamHandler;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -52,6 +59,38 @@ class LogTest extends DatabaseTest {
 
 		assertThat(lines).filteredOn((line) -> line.startsWith("WARNING io.github.postrider.engine `timezone`"))
 			.hasSize(2);
+	}
+
+	@Test
+	void aBatchHandlerIsWarnedOnceThatItHasNoLog() throws Exception {
+		EventType<Integer> counted = EventType.of("counted", Integer.class);
+		worker
+			.batchSubscription(Subscription.of("index", counted),
+					(batch) -> batch.deliveries().forEach((delivery) -> delivery.log("indexed")))
+			.declare();
+
+		postrider.record(db, counted.event("item:1", 1));
+		postrider.record(db, counted.event("item:2", 2));
+		testing.runDue();
+		assertThat(lines).filteredOn((line) -> line.contains("`index` calls `log`")).hasSize(1);
+	}
+
+	/** The default mapper for Jackson 2 refuses a missing primitive. */
+	static List<JsonCodec> codecs() {
+		return List.of(new Jackson3Codec(), new Jackson2Codec(new com.fasterxml.jackson.databind.ObjectMapper()));
+	}
+
+	@ParameterizedTest
+	@MethodSource("codecs")
+	void aPrimitiveThatTheJsonLacksIsWarnedOfOnce(JsonCodec codec) throws Exception {
+		codec.read("{\"sum\": 0, \"lines\": [{\"is_paid\": false}]}", Order.class);
+		codec.read("{\"wrapped\": {\"amount\": 0}}", Wrapped.class);
+		assertThat(lines).isEmpty();
+
+		codec.read("{\"lines\": [{}, {}]}", Order.class);
+		assertThat(lines).satisfiesExactly(
+				(line) -> assertThat(line).contains("$Order has no `amount`, so that is read as 0"),
+				(line) -> assertThat(line).contains("$Line has no `is_paid`, so that is read as false"));
 	}
 
 	@Test
@@ -104,6 +143,18 @@ class LogTest extends DatabaseTest {
 			}));
 		}
 
+	}
+
+	record Order(@JsonAlias("sum") int amount, Integer discount, @JsonProperty(defaultValue = "0") long fee,
+			@JsonIgnore int cached, List<Line> lines) {
+	}
+
+	record Line(@JsonProperty("is_paid") boolean isPaid) {
+	}
+
+	@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, include = JsonTypeInfo.As.WRAPPER_OBJECT)
+	@JsonTypeName("wrapped")
+	record Wrapped(int amount) {
 	}
 
 }

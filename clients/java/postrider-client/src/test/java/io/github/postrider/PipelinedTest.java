@@ -69,12 +69,9 @@ class PipelinedTest extends DatabaseTest {
 
 		try (Connection tx = dataSource.getConnection()) {
 			tx.setAutoCommit(false);
-			for (Delivery<Integer> delivery : batch.deliveries()) {
+			for (Delivery<Integer> delivery : batch) {
 				String subject = delivery.event().subject();
-				if (batch.isHeldBack(delivery)) {
-					batch.fail(delivery, new DiscardException("has no effect"));
-				}
-				else if (subject.equals("a:2") && delivery.attempt() == 1) {
+				if (subject.equals("a:2") && delivery.attempt() == 1) {
 					batch.fail(delivery, new IOException("once"));
 				}
 				else {
@@ -82,6 +79,10 @@ class PipelinedTest extends DatabaseTest {
 				}
 			}
 
+			batch.deliveries()
+				.stream()
+				.filter(batch::isHeldBack)
+				.forEach((each) -> batch.fail(each, new DiscardException("has no effect")));
 			batch.complete(tx);
 			tx.commit();
 		}

@@ -34,6 +34,17 @@ class RecordingTest extends DatabaseTest {
 	}
 
 	@Test
+	void aSchemaThatOnlyWarnsIsDeclaredSoAndRefusesNothing() throws Exception {
+		EventType<Object> checked = EventType.of("checked", Object.class)
+			.schema("{\"required\": [\"id\"]}", SchemaCheck.WARN);
+		worker.type(checked).declare();
+		postrider.record(db, checked.event("order:7", Map.of()));
+
+		assertThat(column("select schema_check from postrider.event_type where type = 'checked'"))
+			.containsExactly("warn");
+	}
+
+	@Test
 	void anEventKeepsItsOptionsAndItsOwnHeadersWinOverTheContext() throws Exception {
 		Map<String, String> trace = Map.of("traceparent", "context", "tracestate", "state");
 		Postrider traced = Postrider.builder().headers(() -> trace).build();
