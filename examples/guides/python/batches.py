@@ -24,7 +24,7 @@ product_changed = app.event("product.changed", Product)
 @app.batch_subscription("search", product_changed, batch=200)
 def index(batch: Batch[Product]) -> None:
     names = []
-    for delivery in batch.deliveries:
+    for delivery in batch:
         if delivery.event.data.name:
             names.append(delivery.event.data.name)
         else:
@@ -45,9 +45,7 @@ stock_moved = app.event("stock.moved", Move)
 @app.batch_subscription("stock", stock_moved, pipelined=True)
 def book(batch: Batch[Move]) -> None:
     with connect() as db, db.transaction():
-        for delivery in batch.deliveries:
-            if batch.is_held_back(delivery):
-                continue
+        for delivery in batch:
             event = delivery.event
             moved = db.execute(MOVE, {"item": event.key, "amount": event.data.amount})
             if moved.rowcount == 0:

@@ -12,7 +12,7 @@ const productChanged = app.event<{ name: string }>("product.changed");
 
 app.batchSubscription("search", productChanged, { batch: 200 }, async (batch) => {
   const names = [];
-  for (const delivery of batch.deliveries) {
+  for (const delivery of batch) {
     if (delivery.event.data.name) names.push(delivery.event.data.name);
     else batch.fail(delivery, new Discard("the product has no name"));
   }
@@ -26,8 +26,7 @@ const MOVE = "update stock set count = count + $2 where item = $1 and count + $2
 
 app.batchSubscription("stock", stockMoved, { pipelined: true, batch: 500 }, (batch) =>
   transaction(async (tx) => {
-    for (const delivery of batch.deliveries) {
-      if (batch.isHeldBack(delivery)) continue;
+    for (const delivery of batch) {
       const { key, data } = delivery.event;
       const { rowCount } = await tx.query(MOVE, [key, data.amount]);
       if (rowCount === 0) batch.fail(delivery, new Error("not enough in stock"));

@@ -34,7 +34,7 @@ final class BatchesGuide {
 
 		worker.batchSubscription(Subscription.of("search", changed).batch(200), batch -> {
 			var names = new ArrayList<String>();
-			for (var delivery : batch.deliveries()) {
+			for (var delivery : batch) {
 				if (delivery.data().name().isEmpty()) {
 					batch.fail(delivery, new DiscardException("the product has no name"));
 				}
@@ -52,10 +52,7 @@ final class BatchesGuide {
 
 		worker.batchSubscription(Subscription.of("stock", moved).pipelined(), batch -> {
 			try (var db = connect(); var move = db.prepareStatement(sql)) {
-				for (var delivery : batch.deliveries()) {
-					if (batch.isHeldBack(delivery)) {
-						continue;
-					}
+				for (var delivery : batch) {
 					move.setInt(1, delivery.data().amount());
 					move.setString(2, delivery.event().key());
 					move.setInt(3, delivery.data().amount());
