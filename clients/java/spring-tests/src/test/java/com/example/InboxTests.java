@@ -12,6 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
+import ch.qos.logback.classic.Level;
 import io.github.postrider.spring.PostriderInbox;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -23,6 +24,7 @@ import org.apache.kafka.clients.consumer.OffsetResetStrategy;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -59,6 +61,9 @@ class InboxTests {
 
 	private final List<Object> skipped = new CopyOnWriteArrayList<>();
 
+	@RegisterExtension
+	final Logs logs = new Logs();
+
 	@BeforeEach
 	void clearDatabase() {
 		clear();
@@ -83,16 +88,28 @@ class InboxTests {
 			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining("cannot remove duplicates"));
 	}
 
+	@Test
+	void springKafkasDefaultErrorHandlerIsWarnedOf() {
+		consumer(Billing.class, null).run((context) -> assertThat(context).hasNotFailed());
+		assertThat(this.logs.text(Level.WARN)).containsOnlyOnce("Billing.bill has @PostriderInbox, but");
+	}
+
 	private List<String> consume(Class<?> listener, String... values) {
 		Stream.of(values).forEach(this.partition::append);
 		consumer(listener).run((context) -> {
 			assertThat(context).hasNotFailed();
 			await("all offsets are committed", () -> this.partition.committed == values.length);
 		});
+		assertThat(this.logs.text(Level.WARN)).doesNotContain("default error handler");
 		return SQL.queryForList("select text from invoice order by text", String.class);
 	}
 
 	private ApplicationContextRunner consumer(Class<?> listener) {
+		return consumer(listener,
+				new DefaultErrorHandler((record, failure) -> this.skipped.add(record.value()), new FixedBackOff(0, 1)));
+	}
+
+	private ApplicationContextRunner consumer(Class<?> listener, DefaultErrorHandler errorHandler) {
 		var factory = new ConcurrentKafkaListenerContainerFactory<String, String>();
 		factory.setConsumerFactory(
 				new DefaultKafkaConsumerFactory<String, String>(Map.of("auto.offset.reset", "earliest")) {
@@ -101,8 +118,7 @@ class InboxTests {
 						return InboxTests.this.partition;
 					}
 				});
-		factory.setCommonErrorHandler(
-				new DefaultErrorHandler((record, failure) -> this.skipped.add(record.value()), new FixedBackOff(0, 1)));
+		factory.setCommonErrorHandler(errorHandler);
 		factory.getContainerProperties().setIdleBetweenPolls(10);
 
 		return application().withUserConfiguration(Kafka.class, listener)

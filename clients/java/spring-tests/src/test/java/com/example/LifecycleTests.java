@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 
+import ch.qos.logback.classic.Level;
 import com.example.Applications.Numbered;
 import io.github.postrider.PasswordCallback;
 import io.github.postrider.RunReport;
@@ -12,6 +13,7 @@ import io.github.postrider.spring.PostriderJob;
 import io.github.postrider.spring.PostriderWorker;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -29,6 +31,9 @@ import static com.example.Applications.ids;
 import static org.assertj.core.api.Assertions.assertThat;
 
 class LifecycleTests {
+
+	@RegisterExtension
+	final Logs logs = new Logs();
 
 	@BeforeEach
 	void clearDatabase() {
@@ -93,8 +98,11 @@ class LifecycleTests {
 			engines().forEach(ProcessHandle::destroyForcibly);
 			await("the failure shows", () -> health(context).matches("(?s)DOWN.*runningJobs=1.*error.*"));
 
-			ReflectionTestUtils.invokeMethod(context.getBean(PostriderWorker.class), "replaceEndedWorker");
+			for (int tick = 0; tick < 100; tick++) {
+				ReflectionTestUtils.invokeMethod(context.getBean(PostriderWorker.class), "replaceEndedWorker");
+			}
 			assertThat(engines()).isEmpty();
+			assertThat(this.logs.text(Level.ERROR)).containsOnlyOnce("is not replaced while 1 of its handlers");
 
 			slow.gate.release(10);
 			enqueue(context, "slow", 2);

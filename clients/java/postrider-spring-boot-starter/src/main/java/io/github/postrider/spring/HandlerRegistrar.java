@@ -2,6 +2,7 @@ package io.github.postrider.spring;
 
 import java.lang.annotation.Annotation;
 import java.time.DateTimeException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -194,9 +195,23 @@ final class HandlerRegistrar {
 			SpringCron.warningOfWeekdays(cron)
 				.ifPresent((warning) -> logger.warn("In the cron of " + kind.name() + ", " + warning));
 			Periodic periodic = Periodic.of(kind.name(), kind, SpringCron.forEngine(cron, this.rules.isStrict()))
-				.timeZone(SpringCron.zoneOf(resolve(job.zone())));
+				.timeZone(zoneOf(kind.name(), cron, resolve(job.zone())));
 			this.worker.periodic(withNumber(periodic, job.version(), Periodic::version));
 		}
+	}
+
+	private static ZoneId zoneOf(String name, String cron, String zone) {
+		if (!zone.isEmpty()) {
+			return SpringCron.zoneOf(zone);
+		}
+
+		ZoneId own = ZoneId.systemDefault();
+		if (SpringCron.differsFromUtc(cron, own)) {
+			logger.warn(
+					"The cron of %s is read in UTC, where @Scheduled would use %s. Set its zone to the one that you mean"
+						.formatted(name, own));
+		}
+		return ZoneId.of("UTC");
 	}
 
 	private HandlerMethod handler(BeanMethod source, boolean isJob) {

@@ -59,9 +59,10 @@ public @interface PostriderJob {
 
 	/**
 	 * The zone in which {@link #cron} is read: an IANA name, or an offset of whole hours
-	 * such as {@code GMT+8}. Unlike that of {@code @Scheduled}, the default is UTC.
+	 * such as {@code GMT+8}. Unlike that of {@code @Scheduled}, the default is UTC. The
+	 * log warns of that if the ticks would differ in the JVM's zone.
 	 */
-	String zone() default "UTC";
+	String zone() default "";
 
 	/**
 	 * The queue, whose jobs share a limit of concurrency in each instance. Empty keeps

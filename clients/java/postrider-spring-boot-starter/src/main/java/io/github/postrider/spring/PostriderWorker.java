@@ -42,6 +42,9 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 
 	private static final int RESTART_SECONDS = 2;
 
+	/** After this many put-off restarts, which take a minute, the log says why. */
+	private static final int QUIET_WAITS = 30;
+
 	private static final Log logger = LogFactory.getLog(PostriderWorker.class);
 
 	private final Supplier<Worker.Builder> builder;
@@ -57,6 +60,9 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 	private volatile @Nullable SingleRun singleRun;
 
 	private volatile @Nullable String restartFailure;
+
+	/** How often the ended engine's handlers have put off its restart. */
+	private int waits;
 
 	PostriderWorker(Supplier<Worker.Builder> builder, boolean isAutoStartup) {
 		this.builder = SingletonSupplier.of(builder);
@@ -221,9 +227,20 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 			return;
 		}
 
-		// A new engine could start a job again beside its stuck handler.
 		boolean hasEnded = old.state() == Worker.State.FAILED || old.state() == Worker.State.STOPPED;
-		if (!hasEnded || old.running() > 0) {
+		if (!hasEnded) {
+			this.waits = 0;
+			return;
+		}
+
+		// A new engine could start a job again beside its stuck handler.
+		int running = old.running();
+		if (running > 0) {
+			if (++this.waits == QUIET_WAITS) {
+				logger.error("Postrider's engine has ended, and is not replaced while " + running
+						+ " of its handlers still run. No job starts here until they return; "
+						+ "if they are stuck, restart the application");
+			}
 			return;
 		}
 

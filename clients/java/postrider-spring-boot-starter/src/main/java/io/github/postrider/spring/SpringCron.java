@@ -4,6 +4,8 @@ import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +44,21 @@ final class SpringCron {
 			}
 			return zone.toZoneId();
 		}
+	}
+
+	/** Returns whether Spring would give an expression other ticks in this zone. */
+	static boolean differsFromUtc(String cron, ZoneId zone) {
+		if (!CronExpression.isValidExpression(cron)) {
+			return false;
+		}
+
+		// A whole year, because a zone may equal UTC in winter.
+		CronExpression expression = CronExpression.parse(cron);
+		return Stream.iterate(FIRST_DAY.atZone(ZoneOffset.UTC), (day) -> day.plusDays(1)).limit(366).anyMatch((day) -> {
+			ZonedDateTime inUtc = expression.next(day);
+			ZonedDateTime inZone = expression.next(day.withZoneSameInstant(zone));
+			return inUtc != null && inZone != null && !inUtc.isEqual(inZone);
+		});
 	}
 
 	/**
