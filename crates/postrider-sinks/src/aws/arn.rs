@@ -15,7 +15,7 @@ const ESCAPE: Escape = Escape { allows: |c| c.is_ascii_alphanumeric() || c == '-
 #[derive(Debug)]
 pub(crate) struct Arn {
     pub(crate) partition: String,
-    service: &'static str,
+    pub(super) service: &'static str,
     pub(crate) region: String,
     pub(crate) account: String,
     /// The name without [`FIFO`].

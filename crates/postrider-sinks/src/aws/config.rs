@@ -28,7 +28,19 @@ fn choose(arn: &Arn, file: &Ini, profile: Option<&str>, fips: Option<&str>) -> O
     let setting = |key| file.get_from(Some(&*section), key).filter(|value| !value.is_empty());
     let fips = fips.or_else(|| setting("use_fips_endpoint"));
     let needs_fips = fips.is_some_and(|value| value.eq_ignore_ascii_case("true"));
-    setting("endpoint_url").map(str::to_owned).or_else(|| arn.endpoint(needs_fips))
+
+    let of_service = setting("services").and_then(|name| service_endpoint(file, name, arn.service));
+    let named = of_service.or_else(|| setting("endpoint_url"));
+    named.map(str::to_owned).or_else(|| arn.endpoint(needs_fips))
+}
+
+/// Returns the `endpoint_url` of a service in the section `[services NAME]`. The settings of each
+/// service are indented below its name, which the parser gives as a key without a value.
+fn service_endpoint<'a>(file: &'a Ini, name: &str, service: &str) -> Option<&'a str> {
+    let entries = file.section(Some(format!("services {name}")))?.iter();
+    let below = entries.skip_while(|(key, _)| *key != service).skip(1);
+    let mut own = below.take_while(|(_, value)| !value.is_empty());
+    own.find_map(|(key, value)| (key == "endpoint_url").then_some(value))
 }
 
 #[cfg(test)]
@@ -40,13 +52,20 @@ mod tests {
     fn a_profile_s_endpoint_and_a_demand_for_fips_are_followed() {
         let arn = Arn::parse::<crate::sqs::Sqs>("arn:aws:sqs:us-east-1:123456789012:a").unwrap();
         let text = "[profile local]\nendpoint_url = http://localhost:4566\n\
-                    [profile strict]\nuse_fips_endpoint = true";
+                    [profile strict]\nuse_fips_endpoint = true\n\
+                    [profile both]\nservices = both\nendpoint_url = http://localhost:1\n\
+                    [profile other]\nservices = other\nendpoint_url = http://localhost:1\n\
+                    [services both]\nsns =\n  endpoint_url = http://localhost:2\n\
+                    sqs = \n  endpoint_url = http://localhost:3\n\
+                    [services other]\nsqs =\nsns =\n  endpoint_url = http://localhost:2";
         let file = Ini::load_from_str(text).unwrap();
         for (profile, fips, expected) in [
             (None, None, "https://sqs.us-east-1.amazonaws.com"),
             (None, Some("true"), "https://sqs-fips.us-east-1.amazonaws.com"),
             (Some("strict"), None, "https://sqs-fips.us-east-1.amazonaws.com"),
             (Some("local"), None, "http://localhost:4566"),
+            (Some("both"), None, "http://localhost:3"),
+            (Some("other"), None, "http://localhost:1"),
         ] {
             assert_eq!(choose(&arn, &file, profile, fips).as_deref(), Some(expected));
         }
