@@ -34,7 +34,7 @@ use self::spool::{SMALL_BYTES_MAX, Spool};
 use self::turn::Turn;
 use super::Problem;
 use super::fleet::Scope;
-use super::limits::Overtime;
+use super::limits::{Overtime, timeout_problem};
 
 /// The time for reading a small body. Few senders wait longer for the whole exchange.
 const BODY_TIME: Duration = Duration::from_secs(10);
@@ -217,8 +217,17 @@ impl Request {
     }
 }
 
+/// The header that tells a sender how its request has ended.
+const OUTCOME_HEADER: &str = "postrider-outcome";
+
 fn unavailable() -> Reply {
     Reply { outcome: RequestOutcome::Unavailable, text: String::new() }
+}
+
+/// Answers a request whose overtime has run out.
+pub(super) fn timed_out() -> Response {
+    let outcome = [(OUTCOME_HEADER, RequestOutcome::Unavailable.as_str())];
+    (outcome, timeout_problem().retry_after(5)).into_response()
 }
 
 fn respond(Reply { outcome, text }: Reply) -> Response {
@@ -239,5 +248,5 @@ fn respond(Reply { outcome, text }: Reply) -> Response {
     };
 
     response.headers_mut().remove(WWW_AUTHENTICATE);
-    ([("postrider-outcome", outcome.as_str())], response).into_response()
+    ([(OUTCOME_HEADER, outcome.as_str())], response).into_response()
 }

@@ -16,7 +16,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use tokio::time::timeout;
 
-use super::Problem;
+use super::{Problem, incoming};
 
 /// The time a handler has to start its response. It exceeds any wait that a client can request.
 const TIME_MAX: Duration = Duration::from_secs(60);
@@ -51,7 +51,7 @@ impl Framed {
     }
 }
 
-/// An extension of each request, with which its handler can ask for more time.
+/// An extension of each request, with which an incoming webhook can ask for more time.
 #[derive(Clone, Default)]
 pub(super) struct Overtime(Arc<AtomicBool>);
 
@@ -69,16 +69,14 @@ pub(super) async fn apply(mut request: Request, next: Next) -> Response {
     let mut running = pin!(next.run(request));
     let mut ended = timeout(TIME_MAX, &mut running).await;
     if ended.is_err() && overtime.0.load(Ordering::Relaxed) {
-        ended = timeout(OVERTIME, running).await;
+        ended = Ok(timeout(OVERTIME, running).await.unwrap_or_else(|_| incoming::timed_out()));
     }
 
-    match ended {
-        Ok(response) => response,
-        Err(_) => {
-            let status = StatusCode::SERVICE_UNAVAILABLE;
-            Problem::new(status, "timeout", "the request timed out").into_response()
-        }
-    }
+    ended.unwrap_or_else(|_| timeout_problem().into_response())
+}
+
+pub(super) fn timeout_problem() -> Problem {
+    Problem::new(StatusCode::SERVICE_UNAVAILABLE, "timeout", "the request timed out")
 }
 
 pub(super) async fn set_headers(request: Request, next: Next) -> Response {
@@ -123,6 +121,10 @@ mod tests {
 
             let response = router.oneshot(Request::new(Body::empty())).await.unwrap();
             assert_eq!(response.status().as_u16(), expected, "{asks} {seconds}");
+
+            let has = |name: &str| response.headers().contains_key(name);
+            let is_for_sender = asks && expected == 503;
+            assert_eq!(has("postrider-outcome") && has("retry-after"), is_for_sender);
         }
     }
 }
