@@ -138,7 +138,16 @@ async fn finish(
         }
         _ => "keeps no new rows; shut down the old relay",
     };
-    done(context, table, "finished", text)
+    let code = done(context, table, "finished", text)?;
+
+    // Debezium's router never sent an updated row.
+    if adoption.layout != "debezium" {
+        eprintln!(
+            "note: only inserts become events, so marking a row as unsent no longer sends it; \
+             insert another, or see: postrider replay --help"
+        );
+    }
+    Ok(code)
 }
 
 fn require_done(outcome: AdoptionOutcome, table: &str) -> Result<(), Failure> {

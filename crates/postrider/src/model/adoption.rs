@@ -88,6 +88,9 @@ pub struct AdoptionPlan {
     pub problems: Vec<String>,
     /// What becomes of each column, constraint, partition key and policy.
     pub parts: Vec<TablePart>,
+    /// Whether another installation would give its events the same ids: the rows are numbered and
+    /// have no precise time, and this one has neither an `installation` nor a name in a fleet.
+    pub may_repeat_ids: bool,
 }
 
 /// What an adoption makes of one part of its table.

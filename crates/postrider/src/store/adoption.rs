@@ -24,6 +24,7 @@ impl Store {
             unrouted: row.try_get("unrouted")?,
             problems: row.try_get("problems")?,
             parts: row.try_get::<_, Json<_>>("parts")?.0,
+            may_repeat_ids: row.try_get("may_repeat_ids")?,
         })
     }
 

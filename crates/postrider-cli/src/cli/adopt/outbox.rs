@@ -117,6 +117,15 @@ pub(super) async fn run(args: Args, admin: &Admin, context: &Context) -> Result<
     let outbox = args.into_outbox();
     let plan = admin.adoption_plan(&outbox).await?;
 
+    if plan.may_repeat_ids {
+        eprintln!(
+            "note: the events' ids come from the rows' numbers. If another installation sends to \
+             the same broker or consumer, that drops some as repeats, unless you name this one: \
+             update {}.setting set installation = 'NAME'",
+            context.schema.name()
+        );
+    }
+
     if !apply {
         context.output.print(&plan, |plan| describe(plan, context))?;
         return Ok(ExitCode::SUCCESS);
