@@ -5,14 +5,15 @@
 
 use std::process::ExitCode;
 
-use postrider::Rate;
-use postrider::admin::{KeyRef, KeyReleased, Release};
+use postrider::admin::{KeyRef, KeyReleased, Release, SubscriptionInfo};
 use postrider::fields::parse_rate;
+use postrider::{Rate, SinkKind};
 use serde::Serialize;
 use time::OffsetDateTime;
 
 use super::context::Context;
 use super::failure::Failure;
+use super::fleet::note;
 use super::output::{Table, error_line, short, span, time_or_none};
 
 const LIST_HELP: &str = "\
@@ -212,5 +213,24 @@ async fn list(subscription: Option<&str>, context: &Context) -> Result<ExitCode,
         table.render("no held keys")
     })?;
 
+    let all = admin.subscriptions().await?;
+    let is_listed = |name: &str| subscription.is_none_or(|only| only == name);
+    for info in all.iter().filter(|info| is_listed(&info.declared.name) && may_hide_keys(info)) {
+        let name = &info.declared.name;
+        note(&format!(
+            "note: `{name}` has a backlog, so keys that wait for their destination may be missing \
+             here; see: postrider jobs list --subscription {name} --state retryable"
+        ));
+    }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns whether a subscription has jobs among which the list does not look for failing keys:
+/// those that have been due for an hour, and all beyond 10,000.
+fn may_hide_keys(info: &SubscriptionInfo) -> bool {
+    let is_ordered = info.declared.policy.lanes.is_some_and(|lanes| lanes.in_order.is_some());
+    let has_sink =
+        !matches!(info.declared.sink, SinkKind::Handler | SinkKind::Pull | SinkKind::Webhook);
+    let is_old = info.lag.oldest_age_ms.is_some_and(|age| age > 3_600_000);
+    is_ordered && has_sink && (is_old || !info.lag.waiting.exact)
 }
