@@ -1,7 +1,7 @@
 //! Signed portal links, and the tenant sessions that they grant.
 //!
-//! Returns 403 for an expired or altered link. Invariants: a session can access only its tenant's
-//! endpoints; every link expires, and is valid in one database.
+//! Returns 403 for an expired, revoked or altered link. Invariants: a session can access only its
+//! tenant's endpoints; every link expires, and is valid in one database.
 
 use std::time::Duration;
 
@@ -64,26 +64,51 @@ impl PortalLink {
         let expires_at = expires_at.replace_nanosecond(0).unwrap_or(expires_at);
         admin.note("portal.link", &format!("tenant/{tenant}")).await?;
 
-        let token = sign(&keys.of_database(listed), tenant, expires_at.unix_timestamp());
+        let generation = admin.portal_generation(tenant).await?;
+        let until = expires_at.unix_timestamp();
+        let claim = Claim { tenant: tenant.to_owned(), until, generation };
+        let token = sign(&keys.of_database(listed), &claim);
         let database = mount::database_path(listed);
         let url = format!("{}{database}/portal/{token}/endpoints", address.trim_end_matches('/'));
         Ok(Self { url, expires_at })
     }
 }
 
-/// Builds a link's token from its expiry, its tenant and a signature.
-fn sign(keys: &Keys, tenant: &str, until: i64) -> String {
-    let claim = format!("{until}-{}", hex(tenant.as_bytes()));
-    let signature = hex(&keys.hash(Purpose::Portal, &claim));
-    format!("{claim}-{signature}")
+/// What a link says of itself.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Claim {
+    tenant: String,
+    /// The expiry, as Unix time.
+    until: i64,
+    /// How often the tenant's links had been revoked when this one was created.
+    generation: i64,
 }
 
-/// Returns a token's tenant and expiry if its signature is valid.
-fn verify(keys: &Keys, token: &str) -> Option<(String, i64)> {
-    let (claim, signature) = token.rsplit_once('-')?;
-    let (until, tenant) = claim.split_once('-')?;
-    keys.is_hash(Purpose::Portal, claim, signature).then_some(())?;
-    Some((unhex_text(tenant)?, until.parse().ok()?))
+/// Builds a link's token from its claim and a signature. The generation 0 is left out, so that
+/// servers of version 0.3 accept the link too.
+fn sign(keys: &Keys, Claim { tenant, until, generation }: &Claim) -> String {
+    let tenant = hex(tenant.as_bytes());
+    let text = match generation {
+        0 => format!("{until}-{tenant}"),
+        _ => format!("{until}-{tenant}-{generation}"),
+    };
+
+    let signature = hex(&keys.hash(Purpose::Portal, &text));
+    format!("{text}-{signature}")
+}
+
+/// Returns a token's claim if its signature is valid.
+fn verify(keys: &Keys, token: &str) -> Option<Claim> {
+    let (text, signature) = token.rsplit_once('-')?;
+    keys.is_hash(Purpose::Portal, text, signature).then_some(())?;
+
+    let (until, rest) = text.split_once('-')?;
+    let (tenant, generation) = rest.split_once('-').unwrap_or((rest, "0"));
+    Some(Claim {
+        tenant: unhex_text(tenant)?,
+        until: until.parse().ok()?,
+        generation: generation.parse().ok()?,
+    })
 }
 
 /// Returns the path of the endpoint list, if `path` begins with a correctly signed link.
@@ -109,7 +134,7 @@ impl FromRequestParts<Web> for PortalSession {
 
         let scope = parts.extensions.get::<Scope>();
         let keys = web.keys().of_database(scope.and_then(Scope::listed));
-        let (tenant, until) =
+        let Claim { tenant, until, generation } =
             verify(&keys, &token).ok_or_else(|| reject("this link is incomplete or invalid"))?;
 
         let admin = match scope {
@@ -121,6 +146,9 @@ impl FromRequestParts<Web> for PortalSession {
         let until = OffsetDateTime::from_unix_timestamp(until).unwrap_or(now);
         if until <= now {
             return Err(reject("this link has expired"));
+        }
+        if generation != admin.portal_generation(&tenant).await? {
+            return Err(reject("this link was revoked"));
         }
 
         let admin = admin.on_behalf_of(&format!("tenant {tenant}"), Via::Portal);
@@ -164,16 +192,16 @@ impl PortalSession {
 mod tests {
     use super::*;
 
+    fn claim_of(tenant: &str, generation: i64) -> Claim {
+        Claim { tenant: tenant.to_owned(), until: 1_700_000_000, generation }
+    }
+
     #[test]
-    fn a_link_is_bound_to_its_tenant_expiry_and_instance() {
+    fn a_link_is_bound_to_its_tenant_expiry_generation_and_instance() {
         let keys = Keys::new(vec![1; 32]);
-        for tenant in ["", "acme", "a-b/c d", "ünï"] {
-            let signed = sign(&keys, tenant, 1_700_000_000);
-            assert_eq!(
-                verify(&keys, &signed),
-                Some((tenant.to_owned(), 1_700_000_000)),
-                "{signed}"
-            );
+        for (tenant, generation) in [("", 0), ("", 3), ("acme", 0), ("a-b/c d", 12), ("ünï", 0)] {
+            let signed = sign(&keys, &claim_of(tenant, generation));
+            assert_eq!(verify(&keys, &signed), Some(claim_of(tenant, generation)), "{signed}");
             assert!(
                 signed.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-'),
                 "{signed}"
@@ -181,14 +209,16 @@ mod tests {
             assert_eq!(verify(&Keys::new(vec![2; 32]), &signed), None);
         }
 
-        let signed = sign(&keys, "acme", 1_700_000_000);
-        let other = sign(&keys, "evil", 1_700_000_000);
+        let signed = sign(&keys, &claim_of("acme", 0));
+        let other = sign(&keys, &claim_of("evil", 0));
         let (_, signature) = signed.rsplit_once('-').unwrap();
         let (claim, _) = other.rsplit_once('-').unwrap();
         let later = signed.replacen("17", "18", 1);
-        for invalid in
-            [format!("{claim}-{signature}"), later, String::new(), "-".into(), "1-61-".into()]
-        {
+        let renewed = format!("1700000000-61636d65-1-{signature}");
+        assert_eq!(signed, format!("1700000000-61636d65-{signature}"), "as version 0.3 signs");
+
+        let swapped = format!("{claim}-{signature}");
+        for invalid in [swapped, later, renewed, String::new(), "-".into(), "1-61-".into()] {
             assert_eq!(verify(&keys, &invalid), None, "{invalid}");
         }
     }
@@ -196,11 +226,11 @@ mod tests {
     #[test]
     fn fuzzed_links_grant_nothing_else() {
         let keys = Keys::new(vec![1; 32]);
-        let signed = sign(&keys, "acme", 1_700_000_000);
+        let signed = sign(&keys, &claim_of("acme", 0));
         let examples = [signed.as_str()];
         postrider_fuzz::text(&examples, &|text| {
             if let Some(granted) = verify(&keys, text) {
-                assert_eq!(granted, ("acme".to_owned(), 1_700_000_000));
+                assert_eq!(granted, claim_of("acme", 0));
             }
         });
     }

@@ -248,7 +248,7 @@ async fn recover(
     mut call: Call,
 ) -> Result<Found, Failure> {
     call.body.insert("dry_run".to_owned(), true.into());
-    let counted = call.read(caller, &["events", "unverified", "next"]).await?;
+    let counted = call.read(caller, &["events", "unverified", "before_creation", "next"]).await?;
     let id = arguments.get("endpoint").and_then(integer).unwrap_or_default();
     let endpoint = Call::get(format!("/v1/endpoints/{id}")).read(caller, &["id", "url"]).await?;
 
@@ -264,6 +264,9 @@ async fn recover(
     let mut effect = format!("Resend to {name} {which}{filters}.");
     if counted["unverified"] != 0 {
         effect.push_str(" Some may have been delivered already, too long ago to be on record.");
+    }
+    if counted["before_creation"] != 0 {
+        effect.push_str(" Some are older than the endpoint, so it never missed them.");
     }
     Ok((effect, Some(count), target(&format!("endpoint/{id}"))))
 }

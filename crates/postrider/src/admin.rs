@@ -50,6 +50,7 @@ mod jobs;
 mod kinds;
 mod overview;
 pub(crate) mod periodic;
+mod portal;
 mod queues;
 mod rates;
 mod recording;

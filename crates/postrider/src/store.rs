@@ -76,6 +76,7 @@ mod periodic;
 mod pipeline;
 mod poll;
 mod pool;
+mod portal_revocation;
 mod privileges;
 mod pull;
 mod queue;

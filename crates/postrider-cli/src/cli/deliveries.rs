@@ -18,7 +18,7 @@ use super::context::Context;
 use super::events::{parse_since, print_outcome};
 use super::failure::Failure;
 use super::fleet;
-use super::output::{Output, Table, counted, error_line, short, time};
+use super::output::{Output, Table, counted, error_line, exact_time, short, time};
 use super::webhooks::WebhookArgs;
 
 const LIST_HELP: &str = "\
@@ -37,7 +37,8 @@ const REDELIVER_HELP: &str = "\
 Resends one delivery by id, or everything an endpoint missed in a period:
 matching events that are neither pending nor delivered. Completed deliveries
 are on record for 24 hours by default. Older events therefore count as missed,
-and the command says how many of them may have been delivered.
+and the command says how many of them may have been delivered. It also says how
+many are older than the endpoint. To see both before sending, use --dry-run.
 Receivers can detect duplicates by the webhook-id header.
 
 Examples:
@@ -150,7 +151,13 @@ async fn list(args: ListArgs, endpoints: &Endpoints, output: Output) -> Result<(
         None => "no matching deliveries".to_owned(),
     };
 
-    Ok(output.print(&page, |page| table(page, &waiting, &empty, output))?)
+    output.print(&page, |page| table(page, &waiting, &empty, output))?;
+    if !output.json && page.items.iter().any(Delivered::has_uncounted_tries) {
+        fleet::note(
+            "note: TRIES does not count requests for which the receiver was unreachable or busy",
+        );
+    }
+    Ok(())
 }
 
 fn table(
@@ -220,13 +227,22 @@ async fn redeliver(
     let recovery = Recovery { per_second, dry_run, ..Recovery::new(which, since) };
     let resent = endpoints.resend(endpoint, &recovery, progress).await?;
 
-    let result =
-        json!({ "events": resent.events, "unverified": resent.unverified, "dry_run": dry_run });
+    let result = json!({
+        "events": resent.events,
+        "unverified": resent.unverified,
+        "before_creation": resent.before_creation,
+        "dry_run": dry_run,
+    });
     context.output.print(&result, |_| {
         let warning = resent.warning().map(|text| format!("\nwarning: {text}")).unwrap_or_default();
         let verb = if dry_run { "would" } else { "will" };
         format!("{} {verb} be sent again{warning}", counted(resent.events, "event"))
     })?;
+
+    if let Some(warning) = resent.creation_warning() {
+        let created = exact_time(endpoints.get(endpoint).await?.created_at);
+        fleet::note(&format!("warning: {warning}; to leave those out, pass --since {created}"));
+    }
     Ok(ExitCode::SUCCESS)
 }
 

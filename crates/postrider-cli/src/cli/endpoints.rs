@@ -39,11 +39,15 @@ Examples:
   postrider endpoints rotate 7 --overlap 3d";
 const ENABLE_HELP: &str = "\
 Events missed while the endpoint was disabled are not resent automatically.
+The command prints the two commands that send them.
 
 Example:
-  postrider endpoints enable 7 && postrider deliveries redeliver --endpoint 7 --since 2d";
-const DISABLE_HELP: &str =
-    "Example:\n  postrider endpoints disable 7 --reason 'the customer asked'";
+  postrider endpoints enable 7";
+const DISABLE_HELP: &str = "\
+A tenant with a portal link can enable the endpoint again.
+
+Example:
+  postrider endpoints disable 7 --reason 'the customer asked'";
 const DELETE_HELP: &str = "Example:\n  postrider endpoints delete 7";
 const TEST_HELP: &str = "\
 Immediately sends a signed message of type postrider.endpoint.test and shows the
@@ -106,7 +110,7 @@ enum Command {
     /// Try a failing endpoint's waiting deliveries now.
     #[command(after_help = health::RETRY_HELP)]
     Retry(IdArgs),
-    /// Create a portal link that lets a tenant manage its own endpoints.
+    /// Create a portal link that lets a tenant manage its own endpoints, or revoke its links.
     Portal(portal::Args),
     /// Explain why an endpoint did not receive an event.
     #[command(after_help = WHY_HELP)]
@@ -190,35 +194,22 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             context.output.print(&endpoint, |shown| render(shown, context.output) + &outlook)?;
             warn_about_types(&endpoint, &endpoints).await;
         }
-        Command::Rotate(args) => {
-            let id = args.endpoint.id;
-            let is_delayed =
-                endpoints.get(id).await?.has_single_signature() && !args.overlap.is_zero();
-            let secret = endpoints.rotate_secret(id, args.overlap, args.secret.as_deref()).await?;
-            let result = json!({ "id": id, "secret": secret });
-            context.output.print(&result, |_| format!("{secret}\n"))?;
-            if is_delayed {
-                fleet::note(
-                    "warning: the preset's signature keeps the old secret until the overlap ends; \
-                     the receiver must accept both until then",
-                );
-            }
-        }
-        Command::Enable(IdArgs { id }) => {
-            let endpoint = endpoints.enable(id).await?;
-            context.output.print(&endpoint, |_| format!("enabled endpoint {id}"))?;
-        }
+        Command::Rotate(args) => Box::pin(rotate(args, &endpoints, context)).await?,
+        Command::Enable(IdArgs { id }) => health::enable(id, &endpoints, context).await?,
         Command::Disable(args) => {
             let id = args.endpoint.id;
             let endpoint = endpoints.disable(id, &args.reason).await?;
             context.output.print(&endpoint, |_| format!("disabled endpoint {id}"))?;
+            Box::pin(portal::note_open_links(&endpoint, context)).await;
         }
         Command::Delete(IdArgs { id }) => {
             endpoints.delete(id).await?;
             let result = json!({ "id": id, "result": "deleted" });
             context.output.print(&result, |_| format!("deleted endpoint {id}"))?;
         }
-        Command::Test(IdArgs { id }) => return health::test(id, &endpoints, context).await,
+        Command::Test(IdArgs { id }) => {
+            return health::test(id, args.webhooks.proxy_hint(), &endpoints, context).await;
+        }
         Command::Retry(IdArgs { id }) => health::retry(id, &endpoints, context).await?,
         Command::Portal(args) => return portal::run(args, context).await,
         Command::Why(args) => {
@@ -229,6 +220,35 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Command::Rewrap => {}
     }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn rotate(args: RotateArgs, endpoints: &Endpoints, context: &Context) -> Result<(), Failure> {
+    let id = args.endpoint.id;
+    let endpoint = endpoints.get(id).await?;
+    let secret = endpoints.rotate_secret(id, args.overlap, args.secret.as_deref()).await?;
+    let result = json!({ "id": id, "secret": secret });
+    context.output.print(&result, |_| format!("{secret}\n"))?;
+
+    if endpoint.has_single_signature() && !args.overlap.is_zero() {
+        fleet::note(
+            "warning: the preset's signature keeps the old secret until the overlap ends; \
+             the receiver must accept both until then",
+        );
+    }
+
+    if endpoints.values(&endpoint).await.is_err_and(|error| error.field() == Some("master_key")) {
+        fleet::note(&format!(
+            "warning: endpoint {id} still sends nothing, because its headers or login need a \
+             missing master key; if that is lost, give or reset them with: \
+             postrider endpoints update {id}"
+        ));
+    }
+    Ok(())
+}
+
+/// Returns the flag that a suggested command needs to reach the context's database, if any.
+pub(super) fn database_flag(context: &Context) -> String {
+    context.listed().map(|listed| format!(" --in {}", listed.name())).unwrap_or_default()
 }
 
 async fn rewrap(webhooks: &Webhooks, context: &Context) -> Result<ExitCode, Failure> {

@@ -282,6 +282,12 @@ pub(super) fn time(at: OffsetDateTime) -> String {
     at.to_offset(time::UtcOffset::UTC).format(&format).unwrap_or_else(|_| at.to_string())
 }
 
+/// Formats a timestamp without rounding it, as the argument of a command.
+pub(super) fn exact_time(at: OffsetDateTime) -> String {
+    let format = time::format_description::well_known::Rfc3339;
+    at.to_offset(time::UtcOffset::UTC).format(&format).unwrap_or_else(|_| at.to_string())
+}
+
 /// Formats a timestamp, or returns an empty string for `None`.
 pub(super) fn time_or_none(at: Option<OffsetDateTime>) -> String {
     at.map(time).unwrap_or_default()

@@ -350,6 +350,7 @@ fn reload_once(config: &Config, site: Option<&ReloadedSite>) -> Result<Config, F
         web.set_base_path(args.web.base_path());
         web.set_logo(args.web.portal_logo.clone());
         web.set_oidc(oidc);
+        warn_of_open_networks(&args.webhooks, &args.web);
     }
     Ok(reloaded)
 }
@@ -425,6 +426,18 @@ async fn warn_of_omitted_sinks(database: Database, schema: Schema) {
     }
 }
 
+/// Warns if the tenants of a public portal can direct webhooks into private networks.
+fn warn_of_open_networks(webhooks: &WebhookArgs, web: &WebArgs) {
+    let networks = webhooks.allowed_networks().join(", ");
+    if web.has_portal_address() && !networks.is_empty() {
+        let hint = "give --webhook-allow only the single addresses of your receivers, or send \
+                    internal webhooks from an instance without a portal";
+        tracing::warn!(
+            target: LOG, hint, "whoever has a portal link can make Postrider post to {networks}"
+        );
+    }
+}
+
 /// Starts an engine and the HTTP server.
 pub(super) async fn start(
     args: &EngineArgs,
@@ -439,6 +452,10 @@ pub(super) async fn start(
         Some(listener) => web.oidc(Some(&Listen::At(listener.local_addr()?.to_string())))?,
         None => None,
     };
+
+    if listener.is_some() {
+        warn_of_open_networks(webhooks, web);
+    }
 
     let keys = webhooks.keys()?;
     let webhooks = web.with_alert_webhook(webhooks.webhooks()?)?;

@@ -97,6 +97,11 @@ impl AddressArgs {
         self.portal_address.clone().unwrap_or_else(|| WebAddress::local(listen, &self.base_path()))
     }
 
+    /// Returns whether the portal has a public address.
+    pub(super) fn has_portal_address(&self) -> bool {
+        self.portal_address.is_some()
+    }
+
     fn base_path(&self) -> BasePath {
         self.base_path.clone().unwrap_or_default()
     }
@@ -117,6 +122,11 @@ impl WebArgs {
     /// Returns the path under which a proxy publishes the server.
     pub(super) fn base_path(&self) -> BasePath {
         self.addresses.base_path()
+    }
+
+    /// Returns whether the portal has a public address.
+    pub(super) fn has_portal_address(&self) -> bool {
+        self.addresses.has_portal_address()
     }
 
     /// Returns the sign-in with OpenID Connect for a server that listens on `listen`, if any.

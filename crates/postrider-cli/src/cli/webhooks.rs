@@ -113,6 +113,22 @@ impl WebhookArgs {
         Ok(guard)
     }
 
+    /// Returns the allowed ranges that have more than one address.
+    pub(super) fn allowed_networks(&self) -> Vec<&str> {
+        let is_network = |range: &&str| {
+            let Some((address, bits)) = range.split_once('/') else { return false };
+            bits != if address.contains(':') { "128" } else { "32" }
+        };
+        self.webhook_allow.iter().map(|range| range.trim()).filter(is_network).collect()
+    }
+
+    /// Returns a hint for a failed connection, if the user may expect it to use a proxy.
+    pub(super) fn proxy_hint(&self) -> Option<String> {
+        let has_proxy = self.webhook_proxy_url.as_deref().is_some_and(|url| !url.is_empty());
+        let variable = proxy_variable().filter(|_| !has_proxy)?;
+        Some(format!("{variable} is ignored; to use a proxy, set POSTRIDER_WEBHOOK_PROXY_URL"))
+    }
+
     fn proxy(&self) -> Result<Option<Proxy>, Failure> {
         let Some(url) = self.webhook_proxy_url.as_deref().filter(|url| !url.is_empty()) else {
             if self.webhook_proxy_guards {
@@ -152,6 +168,13 @@ impl WebhookArgs {
         self.master_key_file = Some(path);
         Ok(())
     }
+}
+
+/// Returns the name of a variable that is set, and from which other programs take their proxy.
+pub(super) fn proxy_variable() -> Option<&'static str> {
+    ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"]
+        .into_iter()
+        .find(|name| variables::get(name).is_some())
 }
 
 /// Reads the master keys from the environment or the file, for commands without key flags.

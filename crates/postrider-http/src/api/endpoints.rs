@@ -158,7 +158,8 @@ async fn delete(caller: As<Operator>, Path(id): Path<i64>) -> Result<StatusCode,
 
 /// Enable an endpoint
 ///
-/// Missed events are not sent automatically: see `/v1/deliveries/redeliver`.
+/// Missed events are not sent automatically: see `/v1/deliveries/redeliver`. Read `disabled_at`
+/// first, because enabling clears it.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/endpoints/{id}/enable", tag = "endpoints",
     params(("id" = i64, Path)),
@@ -202,7 +203,7 @@ struct Disable {
 
 /// Disable an endpoint
 ///
-/// Its waiting deliveries are discarded.
+/// Its waiting deliveries are discarded. Its tenant can enable it again with a portal link.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = "/endpoints/{id}/disable", tag = "endpoints",
     params(("id" = i64, Path)),

@@ -19,6 +19,7 @@ const LIFETIMES_S: RangeInclusive<u64> = 60..=604_800;
 pub(super) fn resource() -> Resource {
     resource! {
         POST "/portal/links" => create_portal_link,
+        POST "/portal/links/revoke" => revoke_portal_links,
     }
 }
 
@@ -62,4 +63,30 @@ async fn create_portal_link(
 
     let lifetime = Duration::from_secs(new.lifetime_s);
     Ok((StatusCode::CREATED, Json(caller.portal_link(&new.tenant, lifetime).await?)))
+}
+
+/// The portal links to revoke.
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+struct RevokeLinks {
+    /// The tenant whose links stop working. Omit it if you do not use tenants.
+    #[serde(default)]
+    tenant: String,
+}
+
+/// Revoke a tenant's portal links
+///
+/// All links that the tenant has now stop working. Those that you create later work.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/portal/links/revoke", tag = "endpoints",
+    request_body = RevokeLinks,
+    responses((status = 204, description = "The links are revoked.")),
+))]
+async fn revoke_portal_links(
+    caller: As<Operator>,
+    Body(RevokeLinks { tenant }): Body<RevokeLinks>,
+) -> Result<StatusCode, Problem> {
+    caller.revoke_portal_links(&tenant).await?;
+    Ok(StatusCode::NO_CONTENT)
 }

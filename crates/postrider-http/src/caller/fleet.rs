@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::{As, RequiredRole, actor};
 use crate::fleet::Scope;
-use crate::{PortalLink, Problem, idempotency, mount};
+use crate::{PortalLink, Problem, RedactedAdmin, check_tenant, idempotency, mount};
 
 impl<R: RequiredRole> As<R> {
     /// Returns the name of the request's database, if the server has a fleet.
@@ -48,11 +48,25 @@ impl<R: RequiredRole> As<R> {
 
         let settings = self.web.settings();
         let address = settings.portal.address.as_str();
-        let keys = self.web.keys();
+        let (scope, admin) = self.portal_database(tenant).await?;
+        let listed = scope.as_ref().and_then(Scope::listed);
+        PortalLink::create(listed, &admin, self.web.keys(), address, tenant, lifetime).await
+    }
+
+    /// Revokes a tenant's portal links, in the database to which a new one would lead.
+    pub(crate) async fn revoke_portal_links(&self, tenant: &str) -> Result<(), Problem> {
+        check_tenant(tenant)?;
+        let (_scope, admin) = self.portal_database(tenant).await?;
+        Ok(admin.revoke_portal_links(tenant).await?)
+    }
+
+    /// Returns the database of a tenant's portal if there is a fleet, and the caller's handle.
+    async fn portal_database(
+        &self,
+        tenant: &str,
+    ) -> Result<(Option<Scope>, RedactedAdmin), Problem> {
         let main = self.web.admin();
-        let Some(fleet) = self.web.fleet() else {
-            return PortalLink::create(None, &self.admin, keys, address, tenant, lifetime).await;
-        };
+        let Some(fleet) = self.web.fleet() else { return Ok((None, self.admin.clone())) };
 
         let scope = match &self.scope {
             Some(named) => named.clone(),
@@ -61,7 +75,7 @@ impl<R: RequiredRole> As<R> {
 
         let name = if self.has_token() { actor(&self.name) } else { &self.name };
         let admin = scope.enter(main).await?.on_behalf_of(name, self.via);
-        PortalLink::create(scope.listed(), &admin, keys, address, tenant, lifetime).await
+        Ok((Some(scope), admin))
     }
 
     /// Repeats `check` in a listed database, whose engine may be in any process, until it returns

@@ -330,6 +330,8 @@ impl RedactedAdmin {
         fn holder_of_session(hash: &[u8; 32]) -> Option<Holder>;
         fn sign_in(hash: &[u8; 32], holder: &Holder, lifetime: Duration) -> Option<OffsetDateTime>;
         fn sign_out(hash: &[u8; 32]) -> ();
+        fn portal_generation(tenant: &str) -> i64;
+        fn revoke_portal_links(tenant: &str) -> ();
         fn note(action: &'static str, target: &str) -> ();
 
         fn free_key(key: &RequestKey, token_id: i32) -> ();

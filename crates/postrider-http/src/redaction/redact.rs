@@ -112,7 +112,7 @@ macro_rules! has_no_job_text {
 // Names, ids, times and counts.
 has_no_job_text! {
     (), bool, i32, Uuid, OffsetDateTime, (EventState, Count), (Vec<i64>, Vec<i64>), GroupDetail,
-    DueJobs, HashMap<i64, EndReason>, HashMap<EndReason, i64>,
+    i64, DueJobs, HashMap<i64, EndReason>, HashMap<EndReason, i64>,
     GroupSummary, JobTotals, Left, Names, QueueInfo, QueueStatus, Rate, ReplayPreview, StateCount,
     SubscriptionRate, Throughput,
 }

@@ -134,7 +134,7 @@ fn table(ctx: &EndpointContext, id: i64, log: &Log) -> Markup {
                     span .bad-text { (display::error_line(error, 100)) }
                 }
             } },
-            html! { span { (item.attempt) } },
+            html! { span { (item.attempt) @if item.has_uncounted_tries() { "\u{a0}counted" } } },
             match log.waiting.get(&item.id) {
                 Some(waiting) => html! { span .wait { (waiting.sentence) } },
                 None => when(ctx, item),

@@ -96,6 +96,9 @@ fn confirm(ctx: &EndpointContext, id: i64, request: &ResendRequest, counted: Res
         div .top { (ctx.crumb(Some(id), "send again")) h1 { "Send " (many) " again" } }
         div .paper .pad .ask {
             @if let Some(warning) = counted.warning() { p { strong { (warning) "." } } }
+            @if let Some(warning) = counted.creation_warning() {
+                p { strong { (warning) "." } " To leave those out, go back less far." }
+            }
             p { "Events keep their ids, so a receiver that deduplicates by id ignores repeats. \
                  A maximum of 0 per second means no limit." }
             form .sift method="get" action=(at) {

@@ -118,7 +118,7 @@ async fn a_delivery_is_looked_at_and_sent_again_and_what_was_missed_is_counted_f
     let why = format!("/v1/endpoints/{id}/why/{}", missed["id"].as_str().unwrap());
     assert_eq!(read_json(served.get(&why, "").await).await.1["answer"], "disabled");
     served.post(&format!("/v1/endpoints/{id}/enable"), "", &json!({})).await;
-    let one = json!({ "events": 1, "unverified": 0, "next": null });
+    let one = json!({ "events": 1, "unverified": 0, "before_creation": 0, "next": null });
     assert_eq!((recover(true).await.1, recover(false).await.1), (one.clone(), one));
     deliveries(&served, id, "completed", 3).await;
     assert_eq!(recover(true).await.1["events"], 0);

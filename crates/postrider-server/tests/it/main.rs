@@ -68,6 +68,7 @@ mod portal;
 mod portal_content;
 mod portal_form;
 mod portal_logo;
+mod portal_revocation;
 mod program;
 mod proxy;
 mod pull;

@@ -91,6 +91,11 @@ begin
       using w ->> 'tenant', w ->> 'subject', is_whole, names, ids, lanes;
   end loop;
 
+  -- With a link, the customer could create endpoints again.
+  if is_whole then
+    {revoke_portal_links(tenant => w ->> 'tenant')};
+  end if;
+
   perform {schema}.mark_limited_types();
 end
 $$;

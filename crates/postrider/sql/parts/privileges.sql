@@ -237,6 +237,7 @@ listed(role, kind, name, privileges) as (values
   ('operator', 'table', 'access_key', 'select'),
   ('operator', 'table', 'access_token', 'select, insert, update'),
   ('operator', 'table', 'former_endpoint', 'select'),
+  ('operator', 'table', 'portal_revocation', 'select, insert, update'),
   ('operator', 'table', 'adoption', 'select'),
   ('operator', 'table', 'adoption_row', 'select'),
   ('operator', 'table', 'applied', 'select, insert, update, delete'),

@@ -18,8 +18,8 @@ use uuid::Uuid;
 pub use import::{EndpointImport, ImportOutcome};
 
 use super::Admin;
-use crate::fields::Values;
 use crate::fields::limits::{REASON_BYTES_MAX, SECRET_BYTES_MAX, check_length};
+use crate::fields::{ENDPOINT_UPDATE, Values};
 use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
 use crate::store::{SecretPut, Store};
@@ -312,6 +312,12 @@ impl Endpoints {
 
         if !store.rotate_secret(id, &endpoint.tenant, &put, keys).await? {
             return Err(not_found(id));
+        }
+
+        // A style is encrypted too, but an update restores it from the row, and fails if it would
+        // lose a secret. That must not cost the caller the new secret, which is shown only now.
+        if self.values(&endpoint).await.is_err() {
+            _ = Box::pin(self.patch(id, &Values::new(&ENDPOINT_UPDATE))).await;
         }
 
         if lacked_key && self.can_decrypt(id).await? {

@@ -75,6 +75,8 @@ pub struct Resent {
     pub events: i64,
     /// How many of them may have been delivered already: the record of that would have expired.
     pub unverified: i64,
+    /// How many of them were recorded before the endpoint was created, so it never missed them.
+    pub before_creation: i64,
     /// The cursor to resume from; `None` when the recovery is complete.
     pub next: Option<i64>,
 }
@@ -90,6 +92,14 @@ impl Resent {
                 self.unverified
             )
         })
+    }
+
+    /// Returns a warning for people if some events are older than the endpoint.
+    #[must_use]
+    pub fn creation_warning(&self) -> Option<String> {
+        let verb = if self.before_creation == 1 { "is" } else { "are" };
+        (self.before_creation > 0)
+            .then(|| format!("{} of them {verb} older than the endpoint", self.before_creation))
     }
 }
 
@@ -130,11 +140,13 @@ impl Endpoints {
         let mut after = recovery.after;
         let mut events = 0;
         let mut unverified = 0;
+        let mut before_creation = 0;
 
         let next = loop {
             let chunk = store.send_again(&redelivery, after, CHUNK_EVENTS, events).await?;
             events += chunk.meant;
             unverified += chunk.unverified;
+            before_creation += chunk.before_creation;
             progress(events);
             match chunk.last_seq {
                 Some(last) if chunk.looked_at == CHUNK_EVENTS => after = last,
@@ -149,7 +161,7 @@ impl Endpoints {
         if events > 0 && !recovery.dry_run {
             self.admin.store.notify("due").await?;
         }
-        Ok(Resent { events, unverified, next })
+        Ok(Resent { events, unverified, before_creation, next })
     }
 
     /// Validates a recovery and builds the parameters of the redelivery statement.

@@ -43,6 +43,15 @@ pub struct Delivered {
     pub last_error: Option<String>,
 }
 
+impl Delivered {
+    /// Returns whether it waits after requests of which none has counted as an attempt.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_uncounted_tries(&self) -> bool {
+        self.attempt == 0 && self.last_error.is_some() && self.finished_at.is_none()
+    }
+}
+
 /// The request and response of one attempt.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default)]

@@ -36,6 +36,7 @@ pub(crate) struct RedeliveredChunk {
     pub(crate) last_seq: Option<i64>,
     pub(crate) meant: i64,
     pub(crate) unverified: i64,
+    pub(crate) before_creation: i64,
 }
 
 /// The results of a redelivery. The index into this array is stored under the idempotency key.
@@ -150,6 +151,7 @@ impl Store {
             last_seq: row.try_get("last_seq")?,
             meant: row.try_get("meant")?,
             unverified: row.try_get("unverified")?,
+            before_creation: row.try_get("before_creation")?,
         })
     }
 

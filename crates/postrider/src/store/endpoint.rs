@@ -163,7 +163,7 @@ impl Store {
 
 /// Reads a row of `endpoint_list`.
 pub(super) fn stored_endpoint(row: &Row) -> Result<Endpoint, Error> {
-    let is_disabled = row.try_get::<_, Option<OffsetDateTime>>("disabled_at")?.is_some();
+    let disabled_at: Option<OffsetDateTime> = row.try_get("disabled_at")?;
     let failing_since: Option<OffsetDateTime> = row.try_get("failing_since")?;
     let format: &str = row.try_get("format")?;
     let own = row.try_get::<_, Option<i32>>("rate_jobs")?.zip(row.try_get("rate_per_ms")?);
@@ -186,12 +186,13 @@ pub(super) fn stored_endpoint(row: &Row) -> Result<Endpoint, Error> {
         rate: allowed_rate(own_rate, row.try_get("allowed_per_minute")?),
         own_rate,
         other_settings: Endpoint::other_settings(&row.try_get("as_json")?),
-        state: match (is_disabled, failing_since) {
+        state: match (disabled_at.is_some(), failing_since) {
             (true, _) => EndpointState::Disabled,
             (false, Some(_)) => EndpointState::Failing,
             (false, None) => EndpointState::Healthy,
         },
         disabled_reason: row.try_get("disabled_reason")?,
+        disabled_at,
         failing_since,
         warned_percent: row.try_get("warned_percent")?,
         last_error: row.try_get("last_error")?,

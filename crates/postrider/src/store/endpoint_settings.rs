@@ -165,7 +165,8 @@ impl Store {
         let Some(locked) = locked.first() else { return Ok(false) };
         let lane = EndpointLane::of(locked)?;
 
-        let (tenant, stored, allowed) = self.stored_settings(&transaction, id, webhooks).await?;
+        let (tenant, stored, allowed) =
+            self.stored_settings(&transaction, change, webhooks).await?;
         let values = &mut stored.clone().with(change.changes);
         login::check(values, webhooks.client.guard())?;
         style::check(values)?;
@@ -223,9 +224,10 @@ impl Store {
     async fn stored_settings(
         &self,
         transaction: &PooledTransaction<'_>,
-        id: i64,
+        change: &EndpointChange<'_>,
         webhooks: &Webhooks,
     ) -> Result<(String, Values, Option<i32>), Error> {
+        let id = change.id;
         let query = sql::EndpointList {
             tenant: &None::<&str>,
             id: &id,
@@ -236,7 +238,8 @@ impl Store {
         let row = one(&rows)?;
 
         let endpoint = stored_endpoint(row)?;
-        let settings = endpoint.values_with(&open_settings(row, webhooks, id, &endpoint.tenant)?);
+        let sealed = open_settings(row, webhooks, id, &endpoint.tenant);
+        let settings = endpoint.values_before(sealed, change.changes)?;
         Ok((endpoint.tenant, settings, row.try_get("allowed_per_minute")?))
     }
 

@@ -148,7 +148,38 @@ impl Endpoint {
         FieldKind::Rate.format(&json!(self.rate.filter(|_| self.rate != self.own_rate))).concat()
     }
 
-    /// Returns the settings that an update starts from.
+    /// Returns the settings that the update `given` starts from. If the master key of the `sealed`
+    /// ones is missing, the update must give or reset each secret. The row has all the rest.
+    pub(crate) fn values_before(
+        &self,
+        sealed: Result<SealedSettings, Error>,
+        given: &Values,
+    ) -> Result<Values, Error> {
+        let error = match sealed {
+            Err(error) if error.field() == Some("master_key") => error,
+            sealed => return Ok(self.values_with(&sealed?)),
+        };
+
+        let headers = (!self.header_names.is_empty()).then_some("headers");
+        let lost = Vec::from_iter(
+            headers.into_iter().chain(self.login_secrets.iter().map(String::as_str)),
+        );
+        if !lost.iter().all(|key| given.has(key)) {
+            let lost = lost.join(", ");
+            return Err(error.with_hint(format!(
+                "add the missing key; if it is lost, give or reset these in one update: {lost}"
+            )));
+        }
+
+        let shown = self.values();
+        Ok(self.values_with(&SealedSettings {
+            login: LoginSettings::of(&shown),
+            style: StyleSettings::of(&shown),
+            headers: BTreeMap::new(),
+        }))
+    }
+
+    /// Returns the settings, including the `sealed` ones.
     pub(crate) fn values_with(&self, sealed: &SealedSettings) -> Values {
         let mut values = self.values();
         values.set("headers", json!(sealed.headers));

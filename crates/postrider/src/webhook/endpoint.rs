@@ -234,6 +234,9 @@ pub struct Endpoint {
     pub state: EndpointState,
     /// Why it is disabled.
     pub disabled_reason: Option<String>,
+    /// When it was disabled, while it is.
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub disabled_at: Option<OffsetDateTime>,
     /// When the current run of failures began.
     #[serde(with = "time::serde::rfc3339::option")]
     pub failing_since: Option<OffsetDateTime>,

@@ -110,7 +110,7 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 25] = [
+const OF_SERVER: [&str; 26] = [
     "access_",
     "adoption_",
     "applied_",
@@ -123,6 +123,7 @@ const OF_SERVER: [&str; 25] = [
     "fleet_join",
     "group_cancel",
     "group_close",
+    "portal_",
     "retention_delete",
     "retention_put",
     "source_delete",

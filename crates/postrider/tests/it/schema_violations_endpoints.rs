@@ -30,6 +30,11 @@ pub(crate) const OF_ENDPOINTS: &[(&str, &str, &str)] = &[
         "insert into postrider.former_endpoint (hash) values ('a'), ('a')",
     ),
     (
+        "portal_revocation",
+        "portal_revocation_pkey",
+        "insert into postrider.portal_revocation values ('a', 1), ('a', 2)",
+    ),
+    (
         "source_outcome",
         "source_outcome_pkey",
         "insert into postrider.source_outcome select 'a', 'b', 1, now(), now()

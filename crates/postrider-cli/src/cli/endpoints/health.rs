@@ -1,13 +1,15 @@
-//! `postrider endpoints test` and `retry`: bringing a failing endpoint back.
+//! `postrider endpoints test`, `retry` and `enable`: bringing an endpoint back.
 
 use std::process::ExitCode;
+use std::time::Duration;
 
 use postrider::webhook::{Endpoint, EndpointState, Endpoints};
 
 use crate::cli::context::Context;
 use crate::cli::events::print_outcome;
 use crate::cli::failure::Failure;
-use crate::cli::output::time;
+use crate::cli::fleet;
+use crate::cli::output::{exact_time, time};
 
 pub(super) const RETRY_HELP: &str = "\
 After five failures in a row, an endpoint gets only one delivery every five
@@ -16,8 +18,36 @@ minutes. This command skips the wait; if the delivery succeeds, the rest follow.
 Example:
   postrider endpoints retry 7";
 
+/// How long before the disabling the missed events begin, because some were still on their way.
+const ON_THEIR_WAY: Duration = Duration::from_secs(60);
+
+/// Enables an endpoint, and says how to send what it has missed. Enabling forgets since when.
+pub(super) async fn enable(
+    id: i64,
+    endpoints: &Endpoints,
+    context: &Context,
+) -> Result<(), Failure> {
+    let disabled_at = endpoints.get(id).await?.disabled_at;
+    let endpoint = endpoints.enable(id).await?;
+    context.output.print(&endpoint, |_| format!("enabled endpoint {id}"))?;
+
+    let Some(disabled_at) = disabled_at else { return Ok(()) };
+    let since = exact_time(endpoint.created_at.max(disabled_at - ON_THEIR_WAY));
+    let created = exact_time(endpoint.created_at);
+    let database = super::database_flag(context);
+    let redeliver = format!("postrider deliveries redeliver{database} --endpoint {id}");
+
+    fleet::note(&format!(
+        "note: to send the events that it missed while disabled, and its discarded deliveries:\n  \
+         {redeliver} --since {since}\n  {redeliver} --since {created} --discarded"
+    ));
+    Ok(())
+}
+
+/// Sends a test message. `proxy_hint` is added if there is no response.
 pub(super) async fn test(
     id: i64,
+    proxy_hint: Option<String>,
     endpoints: &Endpoints,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
@@ -29,7 +59,10 @@ pub(super) async fn test(
         (None, status) => format!("the receiver returned {}", status.unwrap_or_default()),
     };
     let outcome = match endpoints.get(id).await?.state {
-        _ if !sent.delivered => Err(Failure::operation(response)),
+        _ if !sent.delivered => {
+            let hint = proxy_hint.filter(|_| sent.status.is_none());
+            Err(hint.into_iter().fold(Failure::operation(response), Failure::hint))
+        }
         EndpointState::Disabled => {
             Ok(format!("{response}; to enable the endpoint: postrider endpoints enable {id}"))
         }

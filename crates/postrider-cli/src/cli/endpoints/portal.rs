@@ -1,33 +1,41 @@
-//! `postrider endpoints portal`: creates a link that lets a tenant manage its own endpoints.
+//! `postrider endpoints portal`: creates a link that lets a tenant manage its own endpoints, or
+//! revokes the tenant's links.
 //!
 //! The link is printed once and never stored. A lifetime out of range exits with code 2.
 
 use std::process::ExitCode;
 use std::time::Duration;
 
-use postrider::admin::Admin;
+use postrider::admin::{Admin, AuditFilter};
 use postrider::fields::parse_duration;
+use postrider::webhook::Endpoint;
 use postrider::{Fleet, FleetDatabase};
 use postrider_http::{Keys, Listen, PortalLink};
+use serde_json::json;
 
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
-use crate::cli::output::time;
+use crate::cli::fleet;
+use crate::cli::output::{safe, time};
 use crate::cli::web::{AddressArgs, databases};
 
 const AFTER_HELP: &str = "\
 Anyone with the link can create, update and test the tenant's endpoints, and
-view and resend their deliveries. It grants no other access. A link cannot be
-revoked before it expires, so keep its lifetime short.
+view and resend their deliveries. It grants no other access. --revoke ends
+all links that the tenant has now; those that you create later work.
 
 In a fleet, the link leads to the database with the tenant's name or its
 endpoints, unless --in names one.
 
 Examples:
   postrider endpoints portal acme
-  postrider endpoints portal acme --lifetime 1h --portal-address https://hooks.example.com";
+  postrider endpoints portal acme --lifetime 1h --portal-address https://hooks.example.com
+  postrider endpoints portal acme --revoke";
 
-/// The portal link to create.
+/// The longest lifetime of a link.
+const LIFETIME_MAX: Duration = Duration::from_hours(7 * 24);
+
+/// The portal link to create, or the links to revoke.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
@@ -37,6 +45,9 @@ pub(super) struct Args {
     /// How long the link is valid, from 1m to 7d.
     #[arg(long, value_name = "SPAN", default_value = "1d", value_parser = parse_duration)]
     lifetime: Duration,
+    /// Revoke the tenant's links instead of creating one.
+    #[arg(long, conflicts_with = "lifetime")]
+    revoke: bool,
     #[command(flatten)]
     addresses: AddressArgs,
     /// The server's HOST:PORT. The link points there unless --portal-address is set.
@@ -52,6 +63,13 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         admin = context.in_database(listed).admin().await?;
     }
 
+    if args.revoke {
+        admin.revoke_portal_links(&args.tenant).await?;
+        let result = json!({ "tenant": args.tenant, "result": "revoked" });
+        context.output.print(&result, |_| "revoked the tenant's portal links".to_owned())?;
+        return Ok(ExitCode::SUCCESS);
+    }
+
     let address = args.addresses.portal(args.listen.as_ref());
     let name = listed.as_ref().map(FleetDatabase::name);
     let address = address.as_str();
@@ -62,7 +80,37 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         eprintln!("valid until {}:", time(link.expires_at));
     }
     context.output.print(&link, |link| link.url.clone())?;
+    if !args.addresses.has_portal_address() {
+        eprintln!(
+            "note: this link has the server's own address; for customers, pass --portal-address"
+        );
+    }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Says that the tenant can enable a disabled endpoint, if the audit log shows that it may have a
+/// valid link. The endpoint is already disabled, so a failure to check does not fail the command.
+pub(super) async fn note_open_links(endpoint: &Endpoint, context: &Context) {
+    if !matches!(may_have_link(&endpoint.tenant, context).await, Ok(true)) {
+        return;
+    }
+
+    let tenant = safe(&endpoint.tenant).replace('\'', r"'\''");
+    fleet::note(&format!(
+        "note: its tenant can enable it again in the portal. To prevent that, give the tenant no \
+         new link, and run: postrider endpoints portal '{tenant}' --revoke{}",
+        super::database_flag(context)
+    ));
+}
+
+async fn may_have_link(tenant: &str, context: &Context) -> Result<bool, Failure> {
+    let admin = context.admin().await?;
+    let filter = AuditFilter { target: Some(format!("tenant/{tenant}")), ..AuditFilter::default() };
+    let entries = admin.audit(&filter).await?.items;
+    let oldest = admin.now().await? - LIFETIME_MAX;
+
+    let latest = entries.iter().find(|entry| entry.action.starts_with("portal."));
+    Ok(latest.is_some_and(|entry| entry.action == "portal.link" && entry.at > oldest))
 }
 
 /// Returns the database that `--in` names or that has the tenant, unless it is the main one.

@@ -14,13 +14,14 @@
 --   :only_seq        bigint       a single event, or null
 --
 -- Indexes: event_is_one, an_event_is_fanned_out_once, job_history_of_endpoint, job_of_endpoint.
--- Always one row: the number of events scanned, the last of them, the number sent, and the number
--- of those whose completed delivery, if they had one, may have expired.
+-- Always one row: the number of events scanned, the last of them, the number sent, the number of
+-- those whose completed delivery, if they had one, may have expired, and the number of those that
+-- are older than the endpoint and have no delivery on record.
 with
 -- The endpoint's lane, and what it subscribes to. A range of events gets the lowest priority, so
 -- that live deliveries go first, as in a replay.
 stage as materialized (
-  select d.id, n.tenant, n.subject_patterns, n.filter,
+  select d.id, n.tenant, n.subject_patterns, n.filter, n.created_at,
     case when :only_seq is null then 4 else d.priority end as priority,
     {schema}.lane_of(d.id, d.lane_by, n.tenant, n.id::text, false) as lane_id,
     array(
@@ -58,7 +59,8 @@ wanted as materialized (
     row_number() over (order by e.seq) - 1 as jobs_before,
     :which <> 'all'
       and greatest(e.fanned_out_at, h.ended_at)
-        < {now} - (select t.completed_retention from {schema}.setting t) as is_unverified
+        < {now} - (select t.completed_retention from {schema}.setting t) as is_unverified,
+    e.occurred_at < s.created_at and h.ended_at is null as is_before_creation
   from stage s
   cross join scanned r
   cross join lateral (
@@ -108,5 +110,6 @@ wanted as materialized (
 
 select r.events as looked_at, r.last_seq,
   (select count(*) from wanted) as meant,
-  (select count(*) from wanted where is_unverified) as unverified
+  (select count(*) from wanted where is_unverified) as unverified,
+  (select count(*) from wanted where is_before_creation) as before_creation
 from scanned r

@@ -10,7 +10,8 @@ use crate::fields::{ENDPOINT_UPDATE, Values};
 use crate::model::request_key::RequestKey;
 use crate::store::{EndpointChange, EndpointPut};
 use crate::webhook::{
-    Endpoint, EndpointSettings, SealedSettings, SecretAccess, SecretText, login, refused, style,
+    Endpoint, EndpointSettings, EndpointState, SealedSettings, SecretAccess, SecretText, login,
+    refused, style,
 };
 use crate::{Error, ErrorKind};
 
@@ -96,7 +97,16 @@ impl Endpoints {
         access: SecretAccess,
     ) -> Result<Endpoint, Error> {
         let given = style::with_removals(login::with_removals(given.clone()));
-        let before = self.values(&self.get(id).await?).await?;
+        let endpoint = self.get(id).await?;
+        let sealed = self.admin.store.sealed_settings(id, &self.webhooks).await;
+        let lacked_key = sealed.is_err();
+        if lacked_key {
+            // A process that merely has the wrong key must not replace anything.
+            self.master_keys().await?;
+        }
+
+        let before = endpoint.values_before(sealed, &given);
+        let before = before.map_err(|error| self.without_key_details(error))?;
         let after = self.checked(Some(&before), before.clone().with(&given))?;
         if !SealedSettings::of(&after)?.is_empty() {
             self.master_keys().await?;
@@ -122,6 +132,10 @@ impl Endpoints {
         if !self.acting("endpoint.update", id).change_endpoint(&change, &self.webhooks).await? {
             return Err(not_found(id));
         }
+
+        if lacked_key && endpoint.state == EndpointState::Failing && self.can_decrypt(id).await? {
+            return self.enable(id).await;
+        }
         self.get(id).await
     }
 
@@ -134,6 +148,13 @@ impl Endpoints {
     /// Checks ahead of an update that the endpoint's secrets fit a preset, which is empty for none.
     pub async fn check_preset(&self, id: i64, preset: &str) -> Result<(), Error> {
         self.secrets(id).await?.iter().try_for_each(|secret| secret.check_fit(preset))
+    }
+
+    /// Returns whether `secret` is the endpoint's current secret.
+    pub async fn signs_with(&self, id: i64, secret: &str) -> Result<bool, Error> {
+        let given = SecretText::read(secret, self.get(id).await?.values().text("preset"));
+        let secrets = self.secrets(id).await?;
+        Ok(given.is_ok_and(|given| secrets.first() == Some(&given)))
     }
 
     /// Returns the secrets that sign, the current one first.

@@ -1,0 +1,9 @@
+-- Reads how often a tenant's portal links were revoked.
+--
+-- Parameters:
+--   :tenant  text
+--
+-- Index: portal_revocation_pkey. No row: never.
+select r.generation
+from {schema}.portal_revocation r
+where r.tenant_hash = sha256(convert_to(:tenant, 'UTF8'))
