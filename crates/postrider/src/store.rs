@@ -24,6 +24,8 @@ mod connection;
 mod delivery;
 mod doctor;
 #[cfg(feature = "webhook")]
+pub(crate) mod doctor_webhooks;
+#[cfg(feature = "webhook")]
 mod endpoint;
 #[cfg(feature = "webhook")]
 mod endpoint_fanout;

@@ -333,9 +333,14 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
     #[cfg(feature = "webhook")]
     findings.extend(sources::limits(&admin.store.sources(None).await?));
     #[cfg(feature = "webhook")]
+    for name in admin.store.full_sources().await?.iter().take(NAMES_MAX) {
+        findings.push(sources::too_many_types(name));
+    }
+    #[cfg(feature = "webhook")]
     if admin.store.has_endpoints().await? {
         findings.extend(webhooks::stages(&subscriptions));
         findings.extend(webhooks::certificates(&admin.store.expiring_certificates().await?));
+        findings.extend(webhooks::tenantless(&admin.store.tenantless_events().await?));
     }
 
     findings.extend(clients::pulled_types(&admin.store.pulled_endpoint_types().await?));

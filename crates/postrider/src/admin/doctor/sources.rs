@@ -1,4 +1,4 @@
-//! Checks the body limits of the sources of incoming webhooks.
+//! Checks the limits of the sources of incoming webhooks, on their bodies and on their types.
 
 use serde_json::Value;
 
@@ -40,6 +40,18 @@ fn loses_pushes(source: &WebhookSource) -> Option<Finding> {
     );
     let advice = format!("run: postrider sources update {name} --reset body-bytes-max");
     Some(Finding::warning(CHECK, found, advice))
+}
+
+/// Warns of a source whose events have lost their type, because it has too many.
+pub(super) fn too_many_types(name: &str) -> Finding {
+    let found = format!("source {name} has 1000 types, so new ones become incoming.{name}.other");
+    let advice = format!(
+        // tidy: sql — it is a command, with the words `update` and `from`
+        "take the type from a field with few values: postrider sources update {name} --type-from \
+         SELECTOR, and declare each type that you need: postrider types declare \
+         incoming.{name}.TYPE. An event counts for a day, while it is among the newest 1000"
+    );
+    Finding::warning("source types", found, advice)
 }
 
 fn limit_of(source: &WebhookSource) -> i64 {

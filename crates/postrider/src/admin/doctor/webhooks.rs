@@ -1,7 +1,8 @@
 //! Checks that events can reach endpoints: all of them pass through two reserved subscriptions.
 
-use super::{Finding, expiries};
+use super::{Finding, expiries, short_list};
 use crate::model::subscription::SubscriptionInfo;
+use crate::store::doctor_webhooks::Tenantless;
 use crate::webhook::{DELIVERY, FANOUT};
 
 const CHECK: &str = "webhooks";
@@ -28,4 +29,19 @@ pub(super) fn certificates(expiring: &[(String, i64)]) -> Option<Finding> {
     let found = format!("client certificates: {}", expiries(expiring));
     let advice = "renew them: postrider endpoints update ID --client-certificate FILE";
     (!expiring.is_empty()).then(|| Finding::warning(CHECK, found, advice))
+}
+
+/// Warns of events that the endpoints of tenants want, but that were recorded without a tenant.
+pub(super) fn tenantless(types: &[Tenantless]) -> Option<Finding> {
+    let Tenantless { seq, endpoint_id, .. } = types.first()?;
+    let counts = types.iter().map(|of| format!("{} of {}", of.events, of.event_type));
+    let counts = short_list(&Vec::from_iter(counts), ", ");
+
+    let found = format!("recent events reach no endpoint, because they have no tenant: {counts}");
+    let advice = format!(
+        "record them with their tenant, or take the type out of the tenants' endpoints; see: \
+         postrider endpoints why {endpoint_id} {seq}. An event counts for a day, while it is among \
+         the newest 1000"
+    );
+    Some(Finding::warning("webhook tenants", found, advice))
 }
