@@ -109,6 +109,18 @@ pub trait Sink: Send + Sync {
     /// error that describes the problem.
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>>;
 
+    /// Returns what sending needs, but [`Sink::check`] cannot see, such as "whether the user may
+    /// publish".
+    fn unchecked(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// Returns those warnings of [`Sink::examine`] that follow from the settings alone. It must not
+    /// contact the destination.
+    fn review(&self, _feed: &Feed) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Returns a sentence for each way in which the destination would accept the events of `feed`,
     /// but probably not keep them as the user means. If the sink cannot find that out, it says so.
     fn examine<'a>(&'a self, _feed: &'a Feed) -> BoxFuture<'a, Vec<String>> {

@@ -250,6 +250,14 @@ impl<A: Api> Service for Aws<A> {
         Ok((0..messages.len()).map(result).collect())
     }
 
+    fn unchecked(&self) -> Option<&'static str> {
+        Some(if self.arn.is_fixed() {
+            "whether the credentials may send to it"
+        } else {
+            "whether the destinations exist, and whether the credentials may send to them"
+        })
+    }
+
     async fn check(&self, found: &Found<Credential>) -> Result<String, Failure> {
         let name = self.arn.sample();
         let noun = A::DESTINATION.name;

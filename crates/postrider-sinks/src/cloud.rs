@@ -40,6 +40,9 @@ pub(crate) trait Service: Send + Sync + 'static {
         messages: &[&Self::Message],
     ) -> impl Future<Output = Result<Vec<Result<(), Failure>>, Failure>> + Send;
 
+    /// Returns what sending needs, but a check cannot see.
+    fn unchecked(&self) -> Option<&'static str>;
+
     /// Describes the destination without sending anything.
     fn check(
         &self,

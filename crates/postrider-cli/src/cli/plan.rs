@@ -150,6 +150,13 @@ async fn changes(
     if is_for_fleet {
         endpoints::require_secrets(file, &changes)?;
     }
+
+    if !file.is_named && changes.iter().any(|step| step.change == Change::Delete) {
+        fleet::note(
+            "warning: this file has no `name`, so the items marked - may be those of another file \
+             without one. If it is the only such file, begin it with: name = \"default\"",
+        );
+    }
     Ok(changes)
 }
 

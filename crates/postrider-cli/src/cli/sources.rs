@@ -5,13 +5,17 @@
 use std::process::ExitCode;
 
 use postrider::admin::{SourceUpdate, WebhookSource};
+use postrider::fields::Values;
 use postrider::webhook::{Client, Guard, Webhooks};
 use serde_json::json;
 
+use super::config::Config;
 use super::context::Context;
 use super::failure::Failure;
 use super::fields::Flags;
+use super::fleet::note;
 use super::output::{Output, Table, time, time_or_none};
+use super::variables;
 use super::webhooks::keys_from_config;
 
 const CREATE_HELP: &str = "\
@@ -65,10 +69,22 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     let show = |source: WebhookSource| output.print(&source, |source| render(source, output));
 
     match command {
-        Command::Create(flags) => show(sources.create(&flags.values()?, None).await?)?,
+        Command::Create(flags) => {
+            let values = flags.values()?;
+            show(sources.create(&values, None).await?)?;
+            note_risks(&values, &redacted_fields(&context.config));
+        }
         Command::List => output.print(&sources.list().await?, |all| table(all, output))?,
         Command::Show { name } => show(sources.get(&name).await?)?,
-        Command::Update { name, flags } => show(sources.update(&name, &flags.values()?).await?)?,
+        Command::Update { name, flags } => {
+            let given = flags.values()?;
+            let source = sources.update(&name, &given).await?;
+            let is_without_overlap = source.values().get("overlap_ms") == 0;
+            show(source)?;
+            if is_without_overlap {
+                note_missing_overlap(&name, &given);
+            }
+        }
         Command::Delete { name } => {
             sources.delete(&name).await?;
             let result = json!({ "name": name, "result": "deleted" });
@@ -76,6 +92,46 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns what a server with this environment and configuration redacts.
+pub(super) fn redacted_fields(config: &Config) -> String {
+    let configured = || config.value_or_discovered("redact").map(str::to_owned);
+    variables::get("POSTRIDER_REDACT").or_else(configured).unwrap_or_default()
+}
+
+/// Says what the preset of a new source would lose or reveal. `redacted` has
+/// [the fields](redacted_fields) that are hidden.
+pub(super) fn note_risks(source: &Values, redacted: &str) {
+    let name = source.text("name");
+    let is_redacted =
+        |field: &str| redacted.split(',').any(|rule| rule.trim().trim_start_matches("$.") == field);
+
+    match source.text("preset") {
+        "hmac" if source.text("id_from").is_empty() => note(&format!(
+            "note: `{name}` takes requests with the same body for one event. If its sender can \
+             repeat a body, say where the id is with `id_from` (--id-from), or else set that \
+             to `hash`"
+        )),
+        "slack" if !(is_redacted("token") && is_redacted("response_url")) => note(&format!(
+            "note: the events of `{name}` contain secrets; to hide them from viewers and \
+             operators, set POSTRIDER_REDACT=token,response_url for the server"
+        )),
+        _ => {}
+    }
+}
+
+/// Says what the stored overlap of 0s does to this update's rotation, or to later ones.
+fn note_missing_overlap(name: &str, given: &Values) {
+    let undo = format!("postrider sources update {name} --reset overlap");
+    if given.has("overlap_ms") {
+        note(&format!("note: the overlap of 0s also holds for later rotations; to end it: {undo}"));
+    } else if given.has("secret") {
+        note(&format!(
+            "warning: the previous secret is refused at once, because the overlap is 0s; \
+             before the next rotation, run: {undo}"
+        ));
+    }
 }
 
 fn table(all: &[WebhookSource], output: Output) -> String {

@@ -12,6 +12,7 @@ use postrider::admin::{Attention, ReplayFilter, Since, SubscriptionInfo};
 use postrider::{Invalid, Source, Subscription};
 use serde::Serialize;
 
+pub(super) use self::sinks::review;
 use super::alerts::concerns_of;
 use super::context::Context;
 use super::failure::Failure;
@@ -185,7 +186,8 @@ pub(super) fn start_notice(from: Option<Since>) -> &'static str {
 
 async fn create(args: &CreateArgs, context: &Context) -> Result<ExitCode, Failure> {
     let new = args.flags.values()?.into_subscription().map_err(Failure::usage)?;
-    let info = context.admin().await?.create_subscription_from(&new, args.from).await?;
+    let admin = context.admin().await?;
+    let info = admin.create_subscription_from(&new, args.from).await?;
     context.output.print(&info, |info| {
         let types =
             if info.types.is_empty() { "no type yet".into() } else { name_list(&info.types) };
@@ -195,6 +197,8 @@ async fn create(args: &CreateArgs, context: &Context) -> Result<ExitCode, Failur
         }
         text + start_notice(args.from)
     })?;
+
+    review(&new.name, &admin, context.is_in_fleet()).await;
     Ok(ExitCode::SUCCESS)
 }
 

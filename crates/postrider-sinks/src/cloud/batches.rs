@@ -137,6 +137,10 @@ impl<S: Service> Sink for Batches<S> {
         })
     }
 
+    fn unchecked(&self) -> Option<&'static str> {
+        self.0.unchecked()
+    }
+
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
             let credentials = self.0.credentials().await?;

@@ -129,6 +129,13 @@ impl Risks {
     }
 }
 
+/// Returns the warnings for a sink that sends tombstones, which only a compacted topic needs.
+pub(super) fn of_tombstones(settings: &Settings, feed: &Feed) -> Vec<String> {
+    let risks = Risks::of(settings, feed).filter(|_| settings.flag(TOMBSTONES.name));
+    let problems = risks.into_iter().flat_map(|risks| risks.problems);
+    problems.map(|problem| format!("a topic with tombstones is compacted, and {problem}")).collect()
+}
+
 /// Names the first of some topics, and counts the others.
 fn named(topics: &[String]) -> Option<String> {
     let (first, others) = topics.split_first()?;

@@ -349,8 +349,19 @@ impl Sink for Kafka {
         Box::pin(self.publish_runs(batch, answers))
     }
 
+    fn unchecked(&self) -> Option<&'static str> {
+        Some(match self.topic.fixed() {
+            Some(_) => "whether the login may write to the topic",
+            None => "whether the topics exist, and whether the login may write to them",
+        })
+    }
+
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(self.describe())
+    }
+
+    fn review(&self, feed: &Feed) -> Vec<String> {
+        super::compaction::of_tombstones(&self.clients.settings, feed)
     }
 
     fn examine<'a>(&'a self, feed: &'a Feed) -> BoxFuture<'a, Vec<String>> {

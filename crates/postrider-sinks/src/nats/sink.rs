@@ -30,6 +30,9 @@ use super::{answer, subject};
 const CONTENT_TYPE: HeaderName = HeaderName::from_static("content-type");
 /// The header for the content type that the CloudEvents NATS binding defines.
 const DATA_CONTENT_TYPE: HeaderName = HeaderName::from_static("ce-datacontenttype");
+/// The header that counts the control headers that were left out. It cannot name them, because
+/// older servers would find them there too.
+const OMITTED: HeaderName = HeaderName::from_static("postrider-omitted");
 
 /// A sink that publishes to a JetStream subject.
 pub(super) struct Nats {
@@ -104,13 +107,19 @@ impl Nats {
         let event = &outgoing.event;
         let mut headers = HeaderMap::new();
 
-        for (name, value) in event.headers.iter().filter(|(name, _)| !is_control_header(name)) {
-            // A line break would end the header.
-            if self.has_raw_headers && !value.contains(['\r', '\n']) {
+        let mut omitted = 0_usize;
+        for (name, value) in &event.headers {
+            if is_control_header(name) {
+                omitted += 1;
+            } else if self.has_raw_headers && !value.contains(['\r', '\n']) {
+                // A line break would have ended the header.
                 headers.insert(name.as_str(), value.as_str());
             } else {
                 headers.insert(name.as_str(), header_value(value));
             }
+        }
+        if omitted > 0 {
+            headers.insert(OMITTED, omitted.to_string().as_str());
         }
 
         for (name, value) in self.envelope.header_attributes(event, outgoing.is_replay) {
@@ -221,6 +230,13 @@ impl Sink for Nats {
 
     fn is_portable(&self) -> bool {
         true
+    }
+
+    fn unchecked(&self) -> Option<&'static str> {
+        Some(match self.subject.fixed() {
+            Some(_) => "whether the login may publish to the subject",
+            None => "whether a stream covers each subject, and whether the login may publish to it",
+        })
     }
 
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {

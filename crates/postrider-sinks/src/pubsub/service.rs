@@ -165,6 +165,11 @@ impl Service for PubSub {
         }
     }
 
+    fn unchecked(&self) -> Option<&'static str> {
+        let of_template = "whether the topics exist, and whether the login may publish to them";
+        (!self.topic.is_fixed()).then_some(of_template)
+    }
+
     async fn check(&self, found: &Self::Credentials) -> Result<String, Failure> {
         let id = self.topic.sample();
         let found = found.as_ref();

@@ -329,6 +329,14 @@ impl Sink for RabbitMq {
         true
     }
 
+    fn unchecked(&self) -> Option<&'static str> {
+        Some(match (self.exchange.is_empty(), self.routing_key.fixed()) {
+            (false, _) => "whether a binding matches each event, and whether the user may publish",
+            (true, Some(_)) => "whether the user may publish",
+            (true, None) => "whether the queues exist, and whether the user may publish",
+        })
+    }
+
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
             let link = self.server.connect().await?;

@@ -220,6 +220,10 @@ impl Sink for Redis {
         true
     }
 
+    fn unchecked(&self) -> Option<&'static str> {
+        Some("whether the user may add entries")
+    }
+
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
             let mut link = self.link().await?;

@@ -244,6 +244,8 @@ async fn jetstream_control_headers_are_omitted() {
     assert_eq!(received.len(), 3, "nothing was rolled up");
     assert_eq!(received[1].headers["x-nats-region"], "eu");
     assert!(!received[1].headers.contains_key("Nats-Rollup"));
+    assert_eq!(received[1].headers["postrider-omitted"], "2");
+    assert!(!received[0].headers.contains_key("postrider-omitted"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

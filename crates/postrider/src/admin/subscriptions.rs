@@ -127,6 +127,28 @@ impl Admin {
         Ok(warnings.iter().map(|warning| info.declared.settings.scrub(warning)).collect())
     }
 
+    /// Returns the warnings about a subscription's sink that need no connection to its destination.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] when the subscription does not exist.
+    pub async fn review_sink(&self, name: &str, is_in_fleet: bool) -> Result<Vec<String>, Error> {
+        let info = self.subscription(name).await?.ok_or_else(|| not_found(name))?;
+        let Some(sink) = self.open_sink(&info.declared)? else { return Ok(Vec::new()) };
+
+        let mut feed = self.feed(&info.declared).await?;
+        feed.has_databases = is_in_fleet;
+        Ok(sink.review(&feed).iter().map(|warning| info.declared.settings.scrub(warning)).collect())
+    }
+
+    /// Returns what a subscription's sink needs, but [`Admin::check_sink`] cannot see.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] when the subscription does not exist.
+    pub async fn unchecked_of_sink(&self, name: &str) -> Result<Option<&'static str>, Error> {
+        let info = self.subscription(name).await?.ok_or_else(|| not_found(name))?;
+        Ok(self.open_sink(&info.declared)?.and_then(|sink| sink.unchecked()))
+    }
+
     /// Finds out where a subscription's events come from.
     async fn feed(&self, subscription: &Subscription) -> Result<Feed, Error> {
         let is_taken =

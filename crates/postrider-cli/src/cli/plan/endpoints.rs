@@ -15,6 +15,8 @@ use super::secrets;
 use super::step::{Change, Step};
 use crate::cli::endpoints::warn_about_types;
 use crate::cli::failure::Failure;
+use crate::cli::fleet::note;
+use crate::cli::output::safe;
 
 pub(super) const SECTION: &str = "endpoints";
 
@@ -103,7 +105,36 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
     let mut steps = instance.removed(SECTION, |owned| file.endpoints.contains_key(&owned.name));
     let compared = compared(&file.endpoints, instance).await?;
     steps.extend(compared.iter().filter_map(Compared::step));
+
+    for Compared { name, now, .. } in &compared {
+        let secret = file.endpoints.get(*name).and_then(|entry| secrets::if_set(entry, "secret"));
+        if let (Some((id, _)), Some((variable, secret))) = (now, secret) {
+            warn_of_other_secret(name, *id, variable, &secret, instance).await;
+        }
+    }
     Ok(steps)
+}
+
+/// Warns if an endpoint does not sign with the secret in its variable. A difference is no step,
+/// because `apply` would then undo a rotation by an operator or by the tenant.
+async fn warn_of_other_secret(
+    name: &str,
+    id: i64,
+    variable: &str,
+    secret: &str,
+    instance: &Instance,
+) {
+    let problem = match instance.endpoints.signs_with(id, secret).await {
+        Ok(true) => return,
+        Ok(false) => format!(
+            "signs with another secret than {variable} holds, and `apply` does not change that. \
+             Correct or unset the variable, or run: postrider endpoints rotate {id}{} --secret \
+             \"${variable}\"",
+            instance.database_flag
+        ),
+        Err(error) => format!("has a secret that was not compared with {variable}: {error}"),
+    };
+    note(&safe(&format!("warning: {SECTION}.{name} {problem}")));
 }
 
 /// Rejects a new endpoint whose secret each database of a fleet would generate for itself.

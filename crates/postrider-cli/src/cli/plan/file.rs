@@ -21,6 +21,9 @@ pub(super) struct File {
     /// Identifies this file if an instance is managed by several.
     #[serde(default = "default_name")]
     pub(super) name: String,
+    /// Whether the file states its name.
+    #[serde(skip)]
+    pub(super) is_named: bool,
     #[serde(default)]
     pub(super) types: Section<types::Declared>,
     #[serde(default)]
@@ -55,7 +58,9 @@ impl File {
                 .hint("see: postrider plan --help")
         })?;
 
-        if text.parse::<toml::Table>().is_ok_and(|table| table.is_empty()) {
+        let table = text.parse::<toml::Table>().unwrap_or_default();
+        file.is_named = table.contains_key("name");
+        if table.is_empty() {
             eprintln!("warning: {} declares nothing", safe(&shown.to_string()));
         }
         types::read_schemas(&mut file.types, path)?;

@@ -8,7 +8,9 @@ use postrider::webhook::Endpoints;
 
 use super::step::Step;
 use crate::cli::context::Context;
+use crate::cli::endpoints::database_flag;
 use crate::cli::failure::Failure;
+use crate::cli::sources::redacted_fields;
 use crate::cli::webhooks::WebhookArgs;
 
 /// The instance, from the point of view of one plan file.
@@ -19,7 +21,12 @@ pub(super) struct Instance {
     pub(super) sources: Sources,
     /// The name of the file.
     pub(super) file: String,
+    pub(super) is_in_fleet: bool,
     pub(super) is_main_of_fleet: bool,
+    /// The flag that a suggested command needs to reach this database, if any.
+    pub(super) database_flag: String,
+    /// What a server with the same configuration redacts.
+    pub(super) redacted_fields: String,
     owned: Vec<Applied>,
 }
 
@@ -34,8 +41,18 @@ impl Instance {
         let endpoints = admin.endpoints(&webhooks);
         let sources = admin.sources(&webhooks);
         let owned = admin.applied(file).await?;
-        let is_main_of_fleet = context.is_in_fleet() && context.listed().is_none();
-        Ok(Self { admin, endpoints, sources, file: file.to_owned(), is_main_of_fleet, owned })
+
+        Ok(Self {
+            admin,
+            endpoints,
+            sources,
+            file: file.to_owned(),
+            is_in_fleet: context.is_in_fleet(),
+            is_main_of_fleet: context.is_in_fleet() && context.listed().is_none(),
+            database_flag: database_flag(context),
+            redacted_fields: redacted_fields(&context.config),
+            owned,
+        })
     }
 
     /// Returns the existing resources that the file created in a section.

@@ -24,6 +24,13 @@ pub(super) fn resolved(mut entry: Entry, description: &Description) -> Result<En
     Ok(entry)
 }
 
+/// Returns the name and the value of the variable that an entry names under `key`, if it is set.
+pub(super) fn if_set<'a>(entry: &'a Entry, key: &str) -> Option<(&'a str, String)> {
+    let name = variable(entry.get(key)?)?;
+    let value = std::env::var(name).ok()?.trim().to_owned();
+    (!value.is_empty()).then_some((name, value))
+}
+
 fn variable(value: &toml::Value) -> Option<&str> {
     value.as_table().filter(|table| table.len() == 1)?.get("env")?.as_str()
 }

@@ -63,6 +63,7 @@ impl File {
             watches::apply(&self.watches, steps, instance).await?;
         }
         timers::apply(&self.timers, steps, instance).await?;
+        subscriptions::review_sinks(steps, instance).await;
 
         // What has moved here from an app's code has no step.
         let subscriptions = self.subscriptions.keys().chain(self.kinds.keys());

@@ -10,6 +10,7 @@ use super::instance::Instance;
 use super::secrets;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;
+use crate::cli::sources::note_risks;
 
 pub(super) const SECTION: &str = "sources";
 
@@ -40,10 +41,12 @@ pub(super) async fn apply(file: &File, steps: &[Step], instance: &Instance) -> R
     for (name, entry) in &file.sources {
         let Some(step) = steps.iter().find(|step| step.is_about(SECTION, name)) else { continue };
         let desired = desired(name, entry)?;
-        match step.change {
-            Change::Create => instance.sources.create(&desired, Some(&instance.file)).await?,
-            _ => instance.sources.update(name, &desired).await?,
-        };
+        if step.change == Change::Create {
+            instance.sources.create(&desired, Some(&instance.file)).await?;
+            note_risks(&desired, &instance.redacted_fields);
+        } else {
+            instance.sources.update(name, &desired).await?;
+        }
     }
     Ok(())
 }

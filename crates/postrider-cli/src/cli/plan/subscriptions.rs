@@ -13,7 +13,7 @@ use super::step::{Change, Step};
 use crate::cli::failure::Failure;
 use crate::cli::fleet::note;
 use crate::cli::output::name_list;
-use crate::cli::subscriptions::{parse_from, start_notice};
+use crate::cli::subscriptions::{parse_from, review, start_notice};
 
 pub(super) const SECTION: &str = "subscriptions";
 pub(super) const KINDS: &str = "kinds";
@@ -161,6 +161,15 @@ pub(super) async fn apply(
         }
     }
     warn_of_withheld_types(&desired, instance).await
+}
+
+/// Warns of the sinks of new and changed subscriptions. That depends on the watches, so it follows
+/// them.
+pub(super) async fn review_sinks(steps: &[Step], instance: &Instance) {
+    for step in steps.iter().filter(|step| step.section == SECTION && step.change != Change::Delete)
+    {
+        review(&step.name, &instance.admin, instance.is_in_fleet).await;
+    }
 }
 
 /// Says which internal types the subscriptions match, but do not receive.

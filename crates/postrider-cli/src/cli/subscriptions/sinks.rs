@@ -4,12 +4,18 @@
 
 use std::process::ExitCode;
 
+use postrider::admin::Admin;
 use postrider::{Error, SettingKind, SinkKind, SinkType};
 use serde::Serialize;
 
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
-use crate::cli::output::Table;
+use crate::cli::fleet::note;
+use crate::cli::output::{Table, safe};
+use crate::cli::webhooks::proxy_variable;
+
+/// The sinks whose services other programs reach through an HTTP proxy.
+const OVER_HTTP: [&str; 3] = ["sqs", "sns", "pubsub"];
 
 pub(super) const SINKS_HELP: &str = "\
 Choose a subscription's sink with --sink and configure it with --set NAME=VALUE.
@@ -24,6 +30,7 @@ pub(super) const CHECK_HELP: &str = "\
 Connects from this machine with the subscription's settings, without sending any
 events. Exits with code 1 if the sink cannot accept events. A warning, such as
 of tenants that share keys in a compacted topic, does not change the exit code.
+A note names what only sending can show, such as the permission to publish.
 
 Example:
   postrider subscriptions check orders.out";
@@ -61,6 +68,9 @@ struct CheckResult<'a> {
     found: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
+    /// What sending needs, but the check cannot see.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unchecked: Option<&'static str>,
 }
 
 pub(super) fn list(args: &SinksArgs, context: &Context) -> Result<ExitCode, Failure> {
@@ -126,13 +136,13 @@ pub(super) async fn check(name: &str, context: &Context) -> Result<ExitCode, Fai
         Err(error) => return Err(error.into()),
     };
 
-    let warnings = if takes_events {
-        admin.examine_sink(name, context.is_in_fleet()).await?
-    } else {
-        Vec::new()
-    };
+    let mut checked =
+        CheckResult { name, takes_events, found, warnings: Vec::new(), unchecked: None };
+    if takes_events {
+        checked.warnings = admin.examine_sink(name, context.is_in_fleet()).await?;
+        checked.unchecked = admin.unchecked_of_sink(name).await?;
+    }
 
-    let checked = CheckResult { name, takes_events, found, warnings };
     let word = if takes_events { "ok" } else { "problem" };
     let line = |word, text: &str| format!("{}: {text}", context.output.word(word));
     context.output.print(&checked, |checked| {
@@ -140,5 +150,23 @@ pub(super) async fn check(name: &str, context: &Context) -> Result<ExitCode, Fai
         lines.extend(checked.warnings.iter().map(|warning| line("warning", warning)));
         lines.join("\n")
     })?;
+
+    if let Some(unchecked) = checked.unchecked.filter(|_| !context.output.json) {
+        note(&format!("note: the check cannot see {unchecked}"));
+    }
+    if let Some(variable) = proxy_variable().filter(|_| !takes_events)
+        && let Some(info) = admin.subscription(name).await?
+        && OVER_HTTP.contains(&info.declared.sink.as_str())
+    {
+        note(&format!("note: {variable} is ignored; this sink must reach its service directly"));
+    }
     Ok(if takes_events { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Warns of sink settings that would lose events. The subscription is already stored, so a failure
+/// to review them does not fail the command.
+pub(in crate::cli) async fn review(name: &str, admin: &Admin, is_in_fleet: bool) {
+    for warning in Box::pin(admin.review_sink(name, is_in_fleet)).await.unwrap_or_default() {
+        note(&safe(&format!("warning: `{name}`: {warning}")));
+    }
 }
