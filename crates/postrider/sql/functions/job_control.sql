@@ -112,6 +112,17 @@ begin
 end
 $$;
 
+-- Marks discarded deliveries as replaced, because their events are sent again. Nothing then reports
+-- them or retries them in bulk, which would send those events twice. It has the owner's rights too.
+create or replace function {schema}.replace_deliveries(job_ids bigint[]) returns void
+  language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  update {schema}.job_discarded h set ended_because = 'replaced'
+    where h.id = any(job_ids) and {reason_of(job => h)} not in ('erased', 'moved');
+end
+$$;
+
 -- Adds an attempt to the total of failed ones, unless it is a copy that a tenant's move has made.
 create or replace function {schema}.count_failure() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$

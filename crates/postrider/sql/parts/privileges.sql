@@ -272,6 +272,7 @@ listed(role, kind, name, privileges) as (values
   ('operator', 'function', 'record', 'execute'),
   ('operator', 'function', 'record_copies', 'execute'),
   ('operator', 'function', 'record_many', 'execute'),
+  ('operator', 'function', 'replace_deliveries', 'execute'),
   ('operator', 'function', 'timer_preview', 'execute'),
   ('operator', 'function', 'declare_watch_preview', 'execute'),
   ('operator', 'function', 'watch_preview', 'execute')

@@ -22,8 +22,8 @@ Jobs scheduled for later run now. Discarded and cancelled jobs become pending
 again, with the same ids and a full set of attempts.
 
 A job with the reason expired, skipped, replaced or obsolete is meant not to
-run, and is left out. Select it with --id, or unless it was skipped, by giving
-its whole error to --error.
+run, and is left out. Select it with --id, or by giving the whole error that
+Postrider has given it to --error.
 
 Examples:
   postrider jobs bulk retry --state discarded --subscription mail --dry-run

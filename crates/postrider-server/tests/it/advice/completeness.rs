@@ -19,7 +19,7 @@ const SOURCES: [&str; 6] = [
 
 /// What stands before the name of a check in those sources.
 const BEFORE_NAME: [&str; 5] =
-    ["Finding::warning(", "Finding::problem(", "invalid_setting(", "check:", "CHECK: &str ="];
+    ["warning(", "Finding::problem(", "invalid_setting(", "check:", "CHECK: &str ="];
 
 /// The reports that need a server, a fleet or a login of their own, each with the test that follows
 /// its advice.
@@ -30,6 +30,7 @@ const FOLLOWED_ELSEWHERE: &[(&str, &str)] = &[
         "with_a_full_queue_writers_and_the_engine_go_on_and_the_doctor_warned_before",
     ),
     ("UnfinishedMove", "a_held_move_is_reported_until_it_is_finished_or_cancelled_as_advised"),
+    ("alert webhook", "the_doctor_warns_of_an_alert_webhook_until_its_address_is_allowed"),
     ("alerts", "a_database_with_many_troubles_recovers_by_its_advice_in_any_order"),
     ("citus", "the_layout_that_loses_events_is_refused_until_calls_are_routed"),
     ("clock", "a_wrong_clock_is_a_warning_with_its_direction"),
@@ -47,13 +48,16 @@ const FOLLOWED_ELSEWHERE: &[(&str, &str)] = &[
     ("plans", "a_login_that_lacks_everything_gets_it_by_the_advice"),
     ("pooler", "behind_a_pooler_the_session_url_is_tried_and_polling_is_accepted"),
     ("privileges", "missing_privileges_are_reported_with_the_grants_to_run"),
+    ("public access", "functions_that_every_role_may_call_are_reported_until_that_is_revoked"),
     ("server", "the_settings_of_a_server_are_mended_by_their_advice"),
     ("settings", "settings_with_which_the_server_would_not_start_are_a_warning"),
     ("sight", "a_login_that_lacks_everything_gets_it_by_the_advice"),
     ("sign-in", "the_doctor_tries_the_provider_and_the_client_and_hides_the_secret"),
+    ("source types", "the_doctor_warns_of_a_source_whose_events_lose_their_type"),
     ("tenant move", "a_held_move_is_reported_until_it_is_finished_or_cancelled_as_advised"),
     ("vacuum horizon", "what_holds_vacuum_back_is_ended_by_the_statement_in_its_advice"),
     ("wake-up", "behind_a_pooler_the_session_url_is_tried_and_polling_is_accepted"),
+    ("webhook tenants", "the_doctor_warns_of_events_that_lack_the_tenant_which_their_endpoints_have"),
 ];
 
 /// The concerns whose advice the doctor repeats word for word, each with its check.

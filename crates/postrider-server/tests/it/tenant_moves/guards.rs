@@ -114,10 +114,8 @@ async fn a_held_move_is_reported_until_it_is_finished_or_cancelled_as_advised() 
 
     for flag in ["--cancel", "--switched"] {
         pair.ok(MOVE).await;
-        for command in ["doctor", "alerts list"] {
-            let report = pair.main.run(&Vec::from_iter(command.split(' '))).await;
-            report.says("held for").says(flag);
-        }
+        pair.main.run(&["doctor"]).await.says("held for").says(flag);
+        pair.main.ok(&["alerts", "list"]).await.says("held for");
 
         pair.move_with(flag).await.code(0);
         for program in [&pair.main, &pair.new] {

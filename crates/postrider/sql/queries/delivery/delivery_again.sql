@@ -1,5 +1,6 @@
--- Redelivers a range of matching events to an endpoint. The caller holds the routing lock in share
--- mode, because retention assumes that no unfinished job appears for an old event while it runs.
+-- Redelivers a range of matching events to an endpoint, and marks their discarded deliveries as
+-- replaced. The caller holds the routing lock in share mode, because retention assumes that no
+-- unfinished job appears for an old event while it runs.
 --
 -- Parameters:
 --   :endpoint_id     bigint
@@ -60,7 +61,8 @@ wanted as materialized (
     :which <> 'all'
       and greatest(e.fanned_out_at, h.ended_at)
         < {now} - (select t.completed_retention from {schema}.setting t) as is_unverified,
-    e.occurred_at < s.created_at and h.ended_at is null as is_before_creation
+    e.occurred_at < s.created_at and h.ended_at is null as is_before_creation,
+    h.discarded_ids
   from stage s
   cross join scanned r
   cross join lateral (
@@ -72,7 +74,8 @@ wanted as materialized (
     offset 0
   ) e
   cross join lateral (
-    select bool_or(h.state = 'completed') as is_delivered, max(h.finished_at) as ended_at
+    select bool_or(h.state = 'completed') as is_delivered, max(h.finished_at) as ended_at,
+      array_agg(h.id) filter (where h.state = 'discarded') as discarded_ids
     from {schema}.job_history h
     where h.key = :endpoint_id::text
       and h.event_seq = e.seq
@@ -111,5 +114,11 @@ wanted as materialized (
 select r.events as looked_at, r.last_seq,
   (select count(*) from wanted) as meant,
   (select count(*) from wanted where is_unverified) as unverified,
-  (select count(*) from wanted where is_before_creation) as before_creation
+  (select count(*) from wanted where is_before_creation) as before_creation,
+  (
+    select {schema}.replace_deliveries(array_agg(discarded.id))
+    from wanted w, unnest(w.discarded_ids) discarded(id)
+    where not :dry_run
+    having count(*) > 0
+  ) as replaced
 from scanned r

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use postrider::admin::{RequestKey, Retried};
+use postrider::admin::{BulkAction, JobSelection, RequestKey, Retried};
 use postrider::webhook::{DeliveryFilter, Recalled, Recovered, Recovery, WhyNot};
 use time::OffsetDateTime;
 
@@ -123,4 +123,33 @@ async fn a_redelivery_counts_what_it_cannot_verify_and_leaves_out_what_a_replay_
     assert!(resent.warning().unwrap().starts_with("2 of them"));
     let behind_live = "select count(*) from postrider.job where priority = 4";
     assert_eq!(stage.fixture.count(behind_live).await, 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_discarded_delivery_whose_event_is_sent_again_is_neither_reported_nor_retried_in_bulk() {
+    let stage = Stage::new().await;
+    let receiver = Receiver::answering(|nth| if nth == 0 { 404 } else { 200 }).await;
+    let created =
+        stage.endpoint_with(&receiver, |settings| settings.permanent_statuses = vec![404]);
+    let id = created.await.endpoint.id;
+    let engine = stage.engine().await;
+    stage.fixture.record_many("a.b", "x", 1).await;
+    stage.fixture.wait_finished().await;
+
+    let admin = stage.fixture.admin().await;
+    let since = OffsetDateTime::now_utc() - Duration::from_secs(3600);
+    for dry_run in [true, false] {
+        let recovery = Recovery { dry_run, ..Recovery::new(Recovered::Discarded, since) };
+        assert_eq!(stage.endpoints.recover(id, &recovery, |_| ()).await.unwrap().events, 1);
+        let discarded = admin.attention().await.unwrap().discarded("webhook.delivery");
+        assert_eq!(discarded.is_some(), dry_run);
+    }
+    stage.fixture.wait_finished().await;
+    engine.shutdown().await;
+
+    for error in [None, Some("the receiver returned 404".to_owned())] {
+        let selection = JobSelection { error, ..JobSelection::default() };
+        admin.change_jobs(BulkAction::Retry, &selection, |_| ()).await.unwrap();
+        assert_eq!(stage.fixture.count("select count(*) from postrider.job").await, 0);
+    }
 }
