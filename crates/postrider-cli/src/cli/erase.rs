@@ -138,7 +138,8 @@ async fn erase(
     Ok(Outcome::new(erased, |_| text).in_fleet(lines).negative_if(is_negative))
 }
 
-/// Does the work. If an erasure finds nothing, adds the warnings of a preview, which may say why.
+/// Does the work. If an erasure without a tenant finds nothing, adds the warnings of a preview,
+/// which may say why.
 async fn work_and_warn(
     args: &Args,
     context: &Context,
@@ -149,6 +150,8 @@ async fn work_and_warn(
 
     // The erasure has its receipt, so a failed preview costs only the warnings.
     if !is_preview
+        && args.tenant.is_none()
+        && !args.all_tenants
         && erased.counts.is_nothing()
         && let Ok(preview) = work(args, true, context, bar).await
     {

@@ -124,7 +124,8 @@ impl Admin {
             found => found?,
         };
 
-        let has_match = found.counts.events + found.counts.jobs > 0;
+        // Finished jobs do not count: one whose event has expired is selected for any subject.
+        let has_match = found.counts.events + found.counts.cancelled_jobs > 0;
         if has_match || found.next.is_none() {
             return self.conclude(erasure, has_match).await;
         }

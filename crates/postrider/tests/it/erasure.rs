@@ -226,7 +226,8 @@ async fn a_job_that_is_retried_during_an_erasure_never_gets_the_cleared_event() 
     fixture.declare(&["a"]).await;
     let admin = fixture.admin().await;
     let seen = Seen::default();
-    let engine = || fixture.engine().subscribe(eager("s", &["a"], 5), seen.handler());
+    let ordered = || eager("s", &["a"], 5).in_order(postrider::OnFailure::Block);
+    let engine = || fixture.engine().subscribe(ordered(), seen.handler());
     engine().declare_only().await.unwrap();
     let pulled = eager("pulled", &["a"], 5).sink(SinkKind::Pull, Settings::default());
     fixture.sql("update postrider.event_type set exposure = 'external'").await;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use postrider_core::text::storable;
-use postrider_core::{OnFailure, Outcome, has_large_exponents};
+use postrider_core::{EndReason, OnFailure, Outcome, has_large_exponents};
 use serde_json::json;
 use serde_json::value::{RawValue, to_raw_value};
 
@@ -52,6 +52,11 @@ pub(super) fn next(result: &AttemptResult, outage: Outage, chance: f64) -> NextS
         AttemptEnd::Outcome(Outcome::Done(output)) => NextState::Completed(output.clone()),
         AttemptEnd::Duplicate => {
             NextState::Completed(to_raw_value(&json!({ "duplicate": true })).ok())
+        }
+
+        // Nothing can deliver an erased event, so its job must not hold its key.
+        AttemptEnd::Unwanted { error, reason: EndReason::Erased } => {
+            NextState::Discarded { error: storable(error), parks_lane: false }
         }
 
         // Failures, which use an attempt.
