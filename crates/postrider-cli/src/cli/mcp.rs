@@ -50,13 +50,6 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let admin = admin.with_sinks(postrider_sinks::all()).with_master_keys(keys);
 
     let settings = Settings { redaction: args.redaction.rules(), ..Settings::default() };
-    if settings.redaction.0.is_empty() && args.role != Role::Admin {
-        eprintln!(
-            "note: no fields are masked, whatever a running server masks; to mask some, pass \
-             --redact, or the server's file with --config"
-        );
-    }
-
     let caller = Delegate::of_user(
         &postrider_system::user_name(),
         args.role,

@@ -43,9 +43,5 @@ pub(super) fn describe(report: &RunReport) -> String {
         Some(at) if at <= OffsetDateTime::now_utc() => Some("more work is due now".to_owned()),
         Some(at) => Some(format!("the next work is due at {}", output::time(at))),
     };
-
-    let tomorrow = OffsetDateTime::now_utc() + time::Duration::DAY;
-    let is_quiet = report.next_due_at.is_none_or(|at| at > tomorrow);
-    let upkeep = is_quiet.then(|| "maintenance needs a run within a day anyway".to_owned());
-    Vec::from_iter([Some(done), untaken, next, upkeep].into_iter().flatten()).join("\n")
+    Vec::from_iter([Some(done), untaken, next].into_iter().flatten()).join("\n")
 }

@@ -105,12 +105,3 @@ async fn the_route_refuses_streams_and_long_messages() {
     let response = request.header("accept", "application/json, text/event-stream").send().await;
     assert_eq!(response.unwrap().status(), StatusCode::PAYLOAD_TOO_LARGE);
 }
-
-#[tokio::test]
-async fn the_command_says_when_it_masks_nothing_for_a_role_that_a_server_may_restrict() {
-    let program = Program::migrated().await;
-    program.ok(&["mcp"]).await.complains("no fields are masked");
-    for flags in [["--redact", "email"], ["--role", "admin"]] {
-        assert_eq!(program.ok(&[&["mcp"], &flags[..]].concat()).await.err, "");
-    }
-}

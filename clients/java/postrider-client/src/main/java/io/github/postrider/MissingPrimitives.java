@@ -23,6 +23,9 @@ final class MissingPrimitives {
 	/** Each level scans its part of the text again. */
 	private static final int DEPTH_MAX = 8;
 
+	/** Each delivery pays for the scan, so a longer text is not examined. */
+	private static final int LENGTH_MAX = 4_096;
+
 	private final Strictness warnings = new Strictness(false);
 
 	private final Function<Class<?>, List<Property>> introspection;
@@ -38,6 +41,10 @@ final class MissingPrimitives {
 	 * Examines a value that was read from this JSON, with its records and their lists.
 	 */
 	void check(@Nullable Object value, String json) {
+		if (json.length() > LENGTH_MAX) {
+			return;
+		}
+
 		try {
 			check(value, json.strip(), 0);
 		}
