@@ -11,7 +11,8 @@ use super::output::{self, counted};
 /// Options of the commands that can run what is due, and then exit.
 #[derive(Debug, clap::Args)]
 pub(super) struct OnceArgs {
-    /// Run what is due, say when the next work is due, and exit. Opens no port.
+    /// Run what is due, say when the next work is due, and exit. Opens no port. Maintenance needs
+    /// a run at least once a day.
     #[arg(long)]
     once: bool,
     /// With --once, start no job after this time. Running jobs then end as in a graceful stop.

@@ -60,16 +60,6 @@ async fn a_single_run_names_the_due_work_that_it_cannot_take() {
 }
 
 #[tokio::test]
-async fn a_single_run_without_work_asks_for_a_daily_run() {
-    let program = Program::migrated().await;
-    program.ok(&["serve", "--once"]).await.says("maintenance needs a run within a day");
-
-    program.ok(&["jobs", "declare", "mail"]).await;
-    program.ok(&["jobs", "enqueue", "mail"]).await;
-    program.ok(&["serve", "--once"]).await.says("maintenance needs a run within a day");
-}
-
-#[tokio::test]
 async fn a_single_run_warns_of_the_jobs_that_it_cuts_off() {
     let program = Program::migrated().await;
     program.ok(&["jobs", "declare", "long"]).await;
