@@ -19,10 +19,10 @@ use crate::CatchUp;
 /// seconds first, or is `@hourly`, `@daily` (or `@midnight`), `@weekly`, `@monthly`, `@yearly`.
 /// Weekday 1 is Monday. If both day fields are restricted, either may match.
 ///
-/// Across daylight saving changes, a schedule with a single minute and hour fires once per matching
-/// local day: at the end of the gap if its time is skipped, and at the first occurrence if it is
-/// repeated. Any other schedule fires whenever the local clock matches, so a quarter-hourly one
-/// keeps its spacing.
+/// Across daylight saving changes, a schedule whose minute and hour are numbers or lists of numbers
+/// fires once for each of its times: at the end of the gap if the time is skipped, and at the first
+/// occurrence if it is repeated. Any other schedule fires whenever the local clock matches, so a
+/// quarter-hourly one keeps its spacing.
 ///
 /// Declare it with [`EngineBuilder::periodic`](crate::EngineBuilder::periodic). Each tick enqueues
 /// exactly one job, however many engines run. The job has the tick as its

@@ -19,9 +19,9 @@ use super::output::{Output, Table, error_line, error_lines, time_or_none};
 
 const DECLARE_HELP: &str = "\
 A cron expression has five fields (minute, hour, day of month, month, day of
-week), or six with leading seconds. An expression with a single minute and hour
-fires once per local day, even when the clocks change. Any other expression
-fires whenever the local time matches.
+week), or six with leading seconds. If its minute and hour are numbers or lists,
+each time fires once per local day, even when the clocks change. Any other
+expression fires whenever the local time matches.
 
 Weekday 1 is Monday, 0 and 7 are Sunday; Quartz counts differently, so prefer
 names. If both day fields are restricted, either may match; +MON requires both.

@@ -1,13 +1,14 @@
 //! Computes the ticks of a schedule. Pure: the caller supplies the time.
 //!
-//! Ticks strictly increase. A schedule with a single minute and hour ticks exactly once per
-//! matching local day.
+//! Ticks strictly increase. A schedule that lists its times of day ticks exactly once for each of
+//! them on a matching local day.
 
 use std::collections::VecDeque;
 
 use croner::parser::CronParser;
 use croner::{Cron, Weekday};
-use jiff::tz::TimeZone;
+use jiff::civil::DateTime;
+use jiff::tz::{AmbiguousOffset, TimeZone};
 use jiff::{Timestamp, Zoned};
 use postrider_core::Invalid;
 use time::{Duration, OffsetDateTime, UtcOffset};
@@ -21,8 +22,9 @@ const LATE: Duration = Duration::minutes(1);
 /// run for a year need not be iterated in full.
 const WINDOWS: [Duration; 4] =
     [Duration::hours(1), Duration::days(1), Duration::days(32), Duration::days(400)];
-/// How many days that suit only months of another length are passed over in search of a tick.
-const OTHER_DAYS_MAX: usize = 1000;
+/// How many matches are passed over in search of a tick: days that suit only months of another
+/// length, and the times of a repeated hour that have had their tick.
+const PASSED_OVER_MAX: usize = 10_000;
 
 /// A cron expression in a time zone.
 #[derive(Debug)]
@@ -31,6 +33,8 @@ pub(crate) struct Schedule {
     /// If the days depend on the month's length, those for each length. `cron` then has them all.
     by_length: Vec<(i8, Cron)>,
     zone: TimeZone,
+    /// Whether each time of day ticks once, even if the clocks skip or repeat it.
+    has_fixed_times: bool,
 }
 
 /// The jobs to enqueue for a schedule that is due.
@@ -75,21 +79,51 @@ impl Schedule {
             let problem = format!("`{zone}` is not a time zone such as Europe/Berlin or UTC");
             Invalid::new("time_zone", problem)
         })?;
-        Ok(Self { cron: parsed, by_length, zone })
+        Ok(Self { cron: parsed, by_length, zone, has_fixed_times: lists_its_times(&canonical) })
     }
 
     /// Returns the first tick after `at`.
     pub(crate) fn next_after(&self, at: OffsetDateTime) -> Option<OffsetDateTime> {
-        let mut from = self.local(at)?;
-        for _ in 0..OTHER_DAYS_MAX {
+        let after = self.local(at)?;
+
+        // Fixed times are searched on a clock that never changes, and then placed in the zone.
+        let mut from = if self.has_fixed_times {
+            after.datetime().to_zoned(TimeZone::UTC).ok()?
+        } else {
+            after.clone()
+        };
+
+        for _ in 0..PASSED_OVER_MAX {
             let next = self.cron.find_next_occurrence(&from, false).ok()?;
-            if self.suits_its_month(&next) {
-                let nanoseconds = next.timestamp().as_nanosecond();
-                return OffsetDateTime::from_unix_timestamp_nanos(nanoseconds).ok();
+            if !self.suits_its_month(&next) {
+                from = next.end_of_day().ok()?;
+                continue;
             }
-            from = next.end_of_day().ok()?;
+
+            let tick = if self.has_fixed_times {
+                self.first_at(next.datetime())?
+            } else {
+                next.timestamp()
+            };
+            if tick > after.timestamp() {
+                return OffsetDateTime::from_unix_timestamp_nanos(tick.as_nanosecond()).ok();
+            }
+            from = next;
         }
         None
+    }
+
+    /// Returns when the zone's clocks first show a time, or when they skip it.
+    fn first_at(&self, time: DateTime) -> Option<Timestamp> {
+        let candidates = self.zone.to_ambiguous_timestamp(time);
+        let is_skipped = matches!(candidates.offset(), AmbiguousOffset::Gap { .. });
+        let earlier = candidates.earlier().ok()?;
+
+        if is_skipped {
+            self.zone.following(earlier).next().map(|change| change.timestamp())
+        } else {
+            Some(earlier)
+        }
     }
 
     /// Returns whether a tick's day is one of those for the length of its month.
@@ -176,6 +210,17 @@ impl Schedule {
     }
 }
 
+/// Returns whether the second, minute and hour are all numbers or lists of numbers. A list of all
+/// hours means `*`.
+fn lists_its_times(cron: &str) -> bool {
+    let fields: Vec<&str> = cron.split_whitespace().collect();
+    let times = fields.get(..if fields.len() == 5 { 2 } else { 3 });
+    let Some(times @ [.., hours]) = times else { return false };
+
+    let is_list = |field: &&str| field.bytes().all(|byte| byte.is_ascii_digit() || byte == b',');
+    times.iter().all(is_list) && hours.split(',').count() < 24
+}
+
 #[cfg(test)]
 mod tests {
     use time::macros::datetime;
@@ -260,6 +305,20 @@ mod tests {
                 let follow = days.windows(2).all(|two| two[0].tomorrow().ok() == Some(two[1]));
                 assert!(follow, "{cron} in {zone:?}");
             }
+        }
+    }
+
+    #[test]
+    fn a_list_of_times_has_the_ticks_of_its_single_times() {
+        let from = datetime!(2026-01-01 12:00 UTC);
+        let to = datetime!(2027-01-01 12:00 UTC);
+        for zone in ["America/New_York", "Europe/Berlin", "Australia/Lord_Howe", "America/Havana"] {
+            // The parser treats a range of one hour as a fixed time, so it is the reference.
+            let single = |hour| ticks(&format!("15 {hour}-{hour} * * *"), zone, from, to);
+            let mut expected = [0, 1, 2, 14].map(single).concat();
+            expected.sort();
+            expected.dedup();
+            assert_eq!(ticks("15 0,1,2,14 * * *", zone, from, to), expected, "{zone}");
         }
     }
 

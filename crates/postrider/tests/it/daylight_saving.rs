@@ -92,3 +92,23 @@ async fn each_daily_schedule_fires_once_a_local_day_and_a_quarter_hourly_keeps_i
         }
     }
 }
+
+#[tokio::test]
+async fn each_time_of_a_list_ticks_once_on_the_days_when_the_clocks_change() {
+    let fixture = Fixture::new().await;
+    let admin = fixture.admin().await;
+
+    // New York skips 02:00 to 03:00 on 8 March 2099, and has 01:00 to 02:00 twice on 1 November.
+    for (cron, expected) in [
+        ("0 30 2,14 8 3 * 2099", &[(3, 0), (14, 30)][..]),
+        ("0 0,30 2,3 8 3 * 2099", &[(3, 0), (3, 30)]),
+        ("0 30 1,14 1 11 * 2099", &[(1, 30), (14, 30)]),
+        ("0 30 1-2 1 11 * 2099", &[(1, 30), (1, 30), (2, 30)]),
+    ] {
+        let periodic =
+            Periodic::new("p", "k", cron).unwrap().time_zone("America/New_York").unwrap();
+        let ticks = admin.next_ticks(&periodic).await.unwrap();
+        let times = Vec::from_iter(ticks.iter().map(|tick| (tick.hour(), tick.minute())));
+        assert_eq!(times, expected, "{cron}");
+    }
+}

@@ -203,8 +203,8 @@ class PeriodicOptions(TypedDict, total=False):
     time_zone: str
     """The IANA time zone of the cron expression, such as `Europe/Berlin`; `UTC` by default.
 
-    An expression with a single hour and minute ticks once a day, also when the clocks change. Any
-    other misses the times that are skipped, and ticks twice at those that are repeated.
+    If the hour and minute are numbers or lists, each time ticks once, also when the clocks change.
+    Any other expression misses the times that are skipped, and ticks twice at repeated ones.
     """
     priority: Literal["high", "normal", "low", "bulk"]
     """The priority of the jobs; by default, the kind's `Policy.priority`."""

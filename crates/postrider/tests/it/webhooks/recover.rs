@@ -149,7 +149,7 @@ async fn a_discarded_delivery_whose_event_is_sent_again_is_neither_reported_nor_
 
     for error in [None, Some("the receiver returned 404".to_owned())] {
         let selection = JobSelection { error, ..JobSelection::default() };
-        admin.change_jobs(BulkAction::Retry, &selection, |_| ()).await.unwrap();
+        admin.change_jobs(BulkAction::Retry, &selection, |_, _| ()).await.unwrap();
         assert_eq!(stage.fixture.count("select count(*) from postrider.job").await, 0);
     }
 }

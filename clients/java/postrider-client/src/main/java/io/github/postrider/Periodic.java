@@ -64,8 +64,8 @@ public final class Periodic {
 	/**
 	 * Sets the zone in which the cron expression is read, by default UTC. It needs an
 	 * IANA name, such as {@code Europe/Berlin}, or an offset of whole hours, such as
-	 * {@code GMT+8}. An expression with a single hour and minute fires once even on a day
-	 * when the clocks change.
+	 * {@code GMT+8}. If the hour and minute are numbers or lists, each time fires once
+	 * even on a day when the clocks change.
 	 */
 	public Periodic timeZone(ZoneId zone) {
 		return with("time_zone", nameOf(zone));
