@@ -165,6 +165,7 @@ begin
         case when is_owner then array_remove(lane_ids, shared_lane) || shared_lane
           else lane_ids end)
       returning l.token into lease_token;
+    perform {durable_commit};
 
     perform {schema}.keep_batches_whole(true);
     update {schema}.job j

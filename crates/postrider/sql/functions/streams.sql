@@ -127,6 +127,7 @@ begin
   insert into {schema}.lease as l (session_id, job_ids, claimed_at, lane_ids)
     values (session, ids, now(), array[lane])
     returning l.token into token;
+  perform {durable_commit};
 
   -- Tokens follow the server's clock. After that was set back, the owner would not find this one.
   if token <= last_token then

@@ -76,7 +76,7 @@ leased as (
   select :session, array(select d.job_id from deliveries d where d.is_started), now()
   from taken
   where exists (select from deliveries d where d.is_started)
-  returning token
+  returning token, {durable_commit} as durability
 ),
 
 inserted as (

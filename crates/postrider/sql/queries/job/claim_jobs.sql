@@ -100,7 +100,7 @@ leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at)
   select :session, case when c.is_batched then {schema}.claimed_jobs(c.ids) else c.ids end, now()
   from claimed c
-  returning token
+  returning token, {durable_commit} as durability
 ),
 
 -- Starts the jobs, and yields the columns that a lone job needs.

@@ -181,7 +181,7 @@ leased as (
   select :session, array_agg(c.id), now(), array_agg(distinct c.lane_id)
   from claimed c
   having count(*) > 0
-  returning token
+  returning token, {durable_commit} as durability
 ),
 
 -- Starts the jobs.
