@@ -282,16 +282,14 @@ create or replace function {schema}.adopt_begin(relation regclass, given jsonb) 
   set row_security = off set lock_timeout = '50ms' as $$
 declare
   a {schema}.adoption;
-  statement text;
   since timestamptz := clock_timestamp();
 begin
   for tries in 1..1000 loop
     begin
       lock table {schema}.adoption in exclusive mode;
       a := {schema}.adopt_row(relation, given);
-      foreach statement in array {schema}.adopt_statements(a, relation) loop
-        execute statement;
-      end loop;
+      perform {schema}.replace_triggers({schema}.adopt_function(a.id),
+        {schema}.adopt_statements(a, relation));
 
       update {schema}.adoption k
         set mapping = a.mapping, phase = a.phase, continued_at = a.continued_at,
@@ -361,7 +359,8 @@ begin
           if adopted.is_active and a.phase <> 'forwarding' then
             update {schema}.adoption k set phase = 'forwarding' where k.id = adoption_id
               returning * into a;
-            execute {schema}.adopt_trigger_sql(a, adopted.relation);
+            perform {schema}.replace_triggers({schema}.adopt_function(a.id),
+              array[{schema}.adopt_trigger_sql(a, adopted.relation)]);
           end if;
           return 'done';
         end if;

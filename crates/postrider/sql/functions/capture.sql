@@ -17,6 +17,16 @@ create or replace function {schema}.triggers_of(function text) returns setof pg_
     and d.classid = 'pg_trigger'::regclass
 $$;
 
+-- Returns which triggers of a function fire always, also for replication: each under its table and
+-- type, and under `others` what holds for triggers that do not exist yet.
+create or replace function {schema}.trigger_firing(function text) returns jsonb
+  language sql stable as $$
+  select jsonb_object_agg(format('%s %s', g.tgrelid, g.tgtype), g.tgenabled = 'A')
+    -- 4 = INSERT
+    || jsonb_build_object('others', bool_or(g.tgenabled = 'A' and g.tgtype & 4 = 4))
+  from {schema}.triggers_of(function) g
+$$;
+
 -- Returns the relation that has taken a table's former name, as when a schema tool swaps the table
 -- for a copy. A view of the table itself does not count, since writes pass through it.
 create or replace function {schema}.successor_of(

@@ -280,19 +280,58 @@ begin
 end
 $$;
 
+-- Makes the triggers of a function fire always where `firing`, from `trigger_firing`, says so.
+create or replace function {schema}.restore_firing(function text, firing jsonb) returns void
+  language plpgsql as $$
+declare
+  one pg_trigger;
+  statement text;
+begin
+  for one in
+    select * from {schema}.triggers_of(function) g
+    where coalesce(firing -> format('%s %s', g.tgrelid, g.tgtype), firing -> 'others') = 'true'
+    order by g.tgparentid <> 0
+  loop
+    -- The statement for a partitioned table has covered its partitions.
+    continue when (select g.tgenabled = 'A' from pg_trigger g where g.oid = one.oid);
+
+    statement := format('alter table %s enable always trigger %I', one.tgrelid::regclass,
+      one.tgname);
+    begin
+      execute statement;
+    exception when insufficient_privilege then
+      raise warning 'the trigger % no longer fires for replication', one.tgname
+        using hint = format('As the owner of the table, run: %s', statement);
+    end;
+  end loop;
+end
+$$;
+
+-- Runs statements that replace the triggers of a function. A new trigger does not fire for
+-- replication, so this keeps what `alter table … enable always trigger` has done.
+create or replace function {schema}.replace_triggers(function text, statements text[]) returns void
+  language plpgsql as $$
+declare
+  firing jsonb := {schema}.trigger_firing(function);
+  statement text;
+begin
+  foreach statement in array statements loop
+    execute statement;
+  end loop;
+  perform {schema}.restore_firing(function, firing);
+end
+$$;
+
 -- Installs a watch, replacing any with the same id.
 create or replace function {schema}.watch_put(w {schema}.watch, relation regclass) returns void
   language plpgsql as $$
-declare
-  statement text;
 begin
   -- An unfinished snapshot starts over if the triggers were faulty or off.
   update {schema}.watch_snapshot s set definition = null from {schema}.watch k
     where s.watch_id = w.id and k.id = w.id and case when s.finished_at is null
       then {schema}.watch_misses_changes(k, {schema}.watch_names(k, relation)) end;
-  foreach statement in array {schema}.watch_statements(w, relation) loop
-    execute statement;
-  end loop;
+  perform {schema}.replace_triggers({schema}.watch_function(w.id) || '()',
+    {schema}.watch_statements(w, relation));
 
   -- Find renamed tables by their triggers and update their names, which may have been reused. A
   -- watch whose table was replaced keeps the name, and with it its fault, until that table is
@@ -450,7 +489,7 @@ create or replace function {schema}.unwatch(relation text, type text) returns bo
 $$;
 
 -- Drops the triggers of a table's watches, and of those that were left on the table that it
--- replaced. Returns these watches with the numbers of the columns they read.
+-- replaced. Returns these watches with the numbers of the columns they read, and their `firing`.
 create or replace function {schema}.watch_take_off(relation regclass) returns jsonb
   language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning as $$
 declare
@@ -468,7 +507,8 @@ begin
       select jsonb_object_agg(n.key, a.attnum)
       from jsonb_each_text(
         {schema}.watch_names(w, coalesce({schema}.watch_table(w.id), relation))) n
-      join pg_attribute a on a.attrelid = relation and a.attname = n.value));
+      join pg_attribute a on a.attrelid = relation and a.attname = n.value),
+      'firing', {schema}.trigger_firing({schema}.watch_function(w.id) || '()'));
     execute format('drop function if exists %s() cascade', {schema}.watch_function(w.id));
   end loop;
 
@@ -534,6 +574,13 @@ begin
     renewed.timer := w.timer;
     renewed.tombstones := w.tombstones;
     perform {schema}.watch_put(renewed, relation);
+    perform {schema}.restore_firing({schema}.watch_function(w.id) || '()', one -> 'firing');
+
+    if w.named_only and not renewed.named_only then
+      raise warning 'the watch on % for % no longer has named_only, because of the triggers %',
+        relation, w.type, {schema}.watch_changers(relation)
+        using hint = 'Remove that option from its declaration.';
+    end if;
 
     -- The rows may have changed while the triggers were off.
     if w.timer is not null then

@@ -206,3 +206,17 @@ async fn changing_the_table_or_renaming_the_schema_loses_no_row() {
     assert_eq!(gone.state, AdoptionState::Gone);
     assert_eq!(admin.undo_adoption(&gone.table, false).await.unwrap(), AdoptionOutcome::Done);
 }
+
+#[tokio::test]
+async fn a_trigger_that_fires_always_still_does_after_each_phase() {
+    let fixture = outbox().await;
+    fixture.sql(BEGIN).await;
+    let name = fixture.texts("select postrider.adopt_trigger(1)").await.remove(0);
+    fixture.sql(&format!("alter table outbox enable always trigger {name}")).await;
+
+    let firing = format!("select tgenabled::text from pg_trigger where tgname = '{name}'");
+    for phase in [BEGIN, STEP, STEP, BEGIN] {
+        fixture.sql(phase).await;
+        assert_eq!(fixture.texts(&firing).await, ["A"], "{phase}");
+    }
+}
