@@ -70,12 +70,29 @@ begin
     when days is null then 'the day of month must be from 1 to 31, or L for the last'
     when months is null then 'the month must be from 1 to 12, or JAN to DEC'
     when fields[5] !~ '^(\?|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)(#[1-5]|L))$'
-        and {schema}.cron_numbers(fields[5], 0, 7, weekday_names) is null
+        and {schema}.cron_numbers(regexp_replace(fields[5], '^\+(?=\w)', ''), 0, 7, weekday_names)
+          is null
       then 'the day of week must be from 0 to 7, or SUN to SAT'
-    when fields[5] in ('*', '?')
+    when (fields[5] in ('*', '?') or fields[5] like '+%')
         and not exists (select from unnest(days) d, unnest(months) m where d <= month_lengths[m])
       then 'none of these months has such a day'
   end;
+end
+$$;
+
+-- Warns if a valid expression ticks when either of its day fields matches, since most who write
+-- such an expression mean both.
+create or replace function {schema}.warn_of_either_day(cron text) returns void
+  language plpgsql as $$
+declare
+  fields text[] := regexp_split_to_array(btrim(cron), ' +');
+begin
+  if fields[3] not in ('*', '?') and fields[5] not in ('*', '?') and fields[5] not like '+%' then
+    raise warning 'the schedule ticks when either the day of month % or the day of week % matches',
+      fields[3], fields[5]
+      using hint = 'To require both, put + before the weekday, as in +FRI. '
+        'If either is meant, set a schedule for each.';
+  end if;
 end
 $$;
 

@@ -82,10 +82,15 @@ begin
       values (at, at, tenant, ({schema}.names_of_kind(kind))[1], key, cron, time_zone, catch_up,
         arguments)
       on conflict on constraint a_key_has_one_schedule do nothing;
-    if found then
-      return 'created';
-    end if;
+    exit when found;
   end loop;
+
+  if stored.cron is distinct from cron then
+    perform {schema}.warn_of_either_day(cron);
+  end if;
+  if stored.id is null then
+    return 'created';
+  end if;
 
   keeps_times := stored.due_at is not null
     and (stored.cron, stored.time_zone) is not distinct from (cron, time_zone);

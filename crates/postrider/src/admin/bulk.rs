@@ -116,6 +116,7 @@ impl Admin {
         progress: impl FnMut(BulkProgress, i64),
     ) -> Result<BulkDone, Error> {
         let done = self.in_chunks(action, false, selection, progress).await?;
+        self.store.measure_backlogs_unattended().await;
 
         // A resumed action notifies even if it changed nothing, because the interrupted run may
         // have made jobs due without notifying the workers.
@@ -161,6 +162,7 @@ impl Admin {
             }
         }
 
+        self.store.measure_backlogs_unattended().await;
         if done.jobs > 0 && matches!(action, BulkAction::Retry | BulkAction::Move { .. }) {
             self.store.notify("due").await?;
         }

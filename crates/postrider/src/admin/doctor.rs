@@ -362,7 +362,8 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
     findings.push(upkeep::partitions(&tables, &admin.store.schema));
     findings.push(upkeep::default_partitions(&tables));
     findings.push(storage::retention(&admin.retention().await?));
-    findings.extend(watches::watches(&admin.watch_reports().await?));
+    let replicated = admin.store.replicated_tables().await?;
+    findings.extend(watches::watches(&admin.watch_reports().await?, &replicated));
     findings.extend(timers::timers(&admin.timers().await?));
     findings.extend(adoptions::adoptions(admin.adoptions().await, &concerns)?);
     Ok(findings)

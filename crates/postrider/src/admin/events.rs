@@ -104,6 +104,7 @@ impl Admin {
 
         let store = self.store.acting("event.skip", format_args!("event/{}", found.seq));
         if store.skip_event(found.seq).await? {
+            self.store.measure_backlogs_unattended().await;
             return Ok(Skipped::Skipped);
         }
 

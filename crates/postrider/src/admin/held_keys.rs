@@ -275,6 +275,7 @@ impl Admin {
         }
 
         store.release_lane(lane, Some(&held.was)).await?;
+        self.store.measure_backlogs_unattended().await;
         self.store.notify("changed").await?;
 
         Ok(KeyReleased {

@@ -327,7 +327,10 @@ impl Admin {
     pub async fn cancel_job(&self, id: i64) -> Result<Cancelled, Error> {
         let store = self.store.acting("job.cancel", format_args!("job/{id}"));
         match store.cancel_job(id, EndReason::Cancelled).await? {
-            Some(JobState::Pending) => return Ok(Cancelled::Cancelled),
+            Some(JobState::Pending) => {
+                self.store.measure_backlogs_unattended().await;
+                return Ok(Cancelled::Cancelled);
+            }
             Some(_) => return Ok(Cancelled::AskedToStop),
             None => {}
         }

@@ -82,7 +82,20 @@ impl Admin {
     /// The database's error when the change fails, in which case everything is rolled back.
     pub async fn rewatch(&self, table: &str, change: Option<&str>) -> Result<i32, Error> {
         let store = self.store.acting("watch.renew", format!("table/{table}"));
+        let before = self.store.watches().await?;
         let watches = store.rewatch(table, change).await?;
+
+        for WatchReport { info, .. } in self.store.watches().await? {
+            let had_option =
+                |old: &WatchReport| old.info.id == info.id && old.info.declared.named_only;
+            if !info.declared.named_only && before.iter().any(had_option) {
+                tracing::warn!(
+                    "the watch on {table} for {} no longer has named_only, because another trigger \
+                     may change rows first; remove that option from its declaration",
+                    info.declared.event_type
+                );
+            }
+        }
 
         let full_name = self.store.full_table_name(table).await?;
         for timer in self.timers().await? {

@@ -10,6 +10,7 @@ mod rehearse;
 mod run_due;
 mod start;
 mod timers;
+mod versions;
 mod watches;
 
 use std::collections::HashMap;

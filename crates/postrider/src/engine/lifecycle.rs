@@ -67,8 +67,8 @@ impl EngineParts {
 /// A running engine, from [`EngineBuilder::start`](crate::EngineBuilder::start). End it with
 /// [`Handle::run_until`] or [`Handle::shutdown`].
 ///
-/// **Dropping the handle aborts the engine.** Other processes then rescue its running jobs when the
-/// lease expires.
+/// **Dropping the handle aborts the engine**, and logs a warning. Other processes then rescue its
+/// running jobs when the lease expires.
 ///
 /// It dereferences to an [`Observer`], which reports the engine's health and waits for jobs.
 /// [`Handle::observer`] returns one that other tasks can keep.
@@ -85,6 +85,19 @@ struct Stages {
     fan_outs: Stage,
     worker: Stage,
     background: Stage,
+    /// Whether the application has the handle, and has not asked for its end.
+    warns_if_dropped: bool,
+}
+
+impl Drop for Stages {
+    fn drop(&mut self) {
+        if self.warns_if_dropped && !std::thread::panicking() {
+            tracing::warn!(
+                "the engine is aborted, because its `Handle` was dropped; keep the handle, and end \
+                 it with `run_until` or `shutdown`"
+            );
+        }
+    }
 }
 
 impl Stages {
@@ -204,7 +217,7 @@ pub(super) async fn start(parts: EngineParts) -> Result<Handle, Error> {
 
     let waiters = Arc::new(Semaphore::new(parts.waiters_max));
     let observer = Observer { store: store(), signals, waiters };
-    let stages = Stages { fan_outs, worker, background };
+    let stages = Stages { fan_outs, worker, background, warns_if_dropped: false };
     Ok(Handle { observer, connectivity, drain_limit, stages })
 }
 
@@ -223,6 +236,7 @@ impl Handle {
         mut self,
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<(), Error> {
+        self.stages.warns_if_dropped = false;
         let ended = tokio::select! {
             () = shutdown => Ok(()),
             name = self.task_ended() => {
@@ -243,6 +257,11 @@ impl Handle {
         self.observer.clone()
     }
 
+    /// Makes dropping the handle log a warning, unless its end is asked for first.
+    pub(super) fn warn_if_dropped(&mut self) {
+        self.stages.warns_if_dropped = true;
+    }
+
     /// Adds a task that stops together with the worker.
     pub(super) fn spawn<F>(&mut self, name: Loop, task: impl FnOnce(watch::Receiver<bool>) -> F)
     where
@@ -255,7 +274,7 @@ impl Handle {
     pub(super) async fn retire(&mut self) {
         self.observer.signals.is_retiring.send_replace(true);
 
-        let Stages { fan_outs, worker, background } = &mut self.stages;
+        let Stages { fan_outs, worker, background, .. } = &mut self.stages;
         let _ = tokio::time::timeout(RELAY_WAIT, std::mem::take(fan_outs).stop()).await;
         worker.stop.send_replace(true);
         let _ = tokio::time::timeout(RELAY_WAIT, std::mem::take(background).stop()).await;
@@ -305,6 +324,7 @@ impl Handle {
     /// least 15 s, and aborts the handlers. Unsettled jobs are then rescued like those of a killed
     /// process, so their attempts count.
     pub async fn shutdown(mut self) {
+        self.stages.warns_if_dropped = false;
         let limit = self.drain_limit.saturating_add(self.connectivity.lease().max(LEASE));
         if tokio::time::timeout(limit, self.stop_tasks()).await.is_err() {
             tracing::warn!(?limit, "stopping took too long; unsettled jobs will be rescued");
@@ -313,7 +333,7 @@ impl Handle {
 
     /// Stops the tasks in order. They stay in the handle, which aborts any that are left.
     async fn stop_tasks(&mut self) {
-        let Stages { fan_outs, worker, background } = &mut self.stages;
+        let Stages { fan_outs, worker, background, .. } = &mut self.stages;
         let _ = tokio::time::timeout(RELAY_WAIT, fan_outs.stop()).await;
         worker.stop().await;
         fan_outs.stop().await;
@@ -423,7 +443,7 @@ mod tests {
         for hanging in 0..3 {
             let (alive, mut ended) = tokio::sync::mpsc::channel::<()>(1);
             let mut handle = handle();
-            let Stages { fan_outs, worker, background } = &mut handle.stages;
+            let Stages { fan_outs, worker, background, .. } = &mut handle.stages;
             let stages = [fan_outs, worker, background];
             stages[hanging].spawn(Loop::Worker, |_| async move { alive.closed().await });
 

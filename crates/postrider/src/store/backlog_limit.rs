@@ -31,6 +31,16 @@ impl Store {
         let row = self.only_row(sql::BacklogMeasure { always: &always }).await?;
         Ok(row.try_get("has_limits")?)
     }
+
+    /// Measures the backlogs if no engine runs, because writers then only add to the last count.
+    /// Call it after a change that shortens a backlog or adds a type. That change has committed, so
+    /// an error is only logged.
+    pub(crate) async fn measure_backlogs_unattended(&self) {
+        if let Err(error) = self.unaudited().query(sql::BacklogMeasureUnattended).await {
+            let hint = "repeat `postrider backpressure set`";
+            tracing::warn!(%error, hint, "cannot measure the backlogs");
+        }
+    }
 }
 
 fn limit(row: &Row) -> Result<BacklogLimit, Error> {

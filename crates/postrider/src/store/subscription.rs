@@ -141,8 +141,36 @@ impl Store {
         declared.changed_types.clone_from(&change.types);
         let (types, stored) = self.reroute(&transaction, change).await?;
         transaction.commit().await?;
+        drop(connection);
+
+        if !declared.changed_types.is_empty() {
+            self.measure_backlogs_unattended().await;
+        }
+        self.warn_of_ended_rates(&known, &stored).await;
         declared.unmatched = unmatched(&types, &stored, &declared.subscription_ids);
         Ok(declared)
+    }
+
+    /// Warns of the keys with rates in the subscriptions that have just got batches. That change
+    /// has committed, so an error is not reported.
+    async fn warn_of_ended_rates(&self, before: &[StoredSubscription], now: &[StoredSubscription]) {
+        for StoredSubscription { id, declared, .. } in now {
+            let was_single =
+                |old: &StoredSubscription| old.id == *id && old.declared.batch_max().is_none();
+            if declared.batch_max().is_none() || !before.iter().any(was_single) {
+                continue;
+            }
+
+            let row = self.unaudited().only_row(sql::LanesWithRates { subscription_id: id }).await;
+            if let Ok(Ok(keys @ 1..)) = row.map(|row| row.try_get::<_, i64>("lanes")) {
+                tracing::warn!(
+                    keys,
+                    "`{}` now has batches, so the rates that `postrider keys limit` has set no \
+                     longer apply; to keep them, declare it without batches",
+                    declared.name
+                );
+            }
+        }
     }
 
     /// Creates a subscription that must not exist yet and whose globs must each match a type.
@@ -378,6 +406,11 @@ impl Store {
     pub(crate) async fn are_idle(&self, names: &[String], relays: bool) -> Result<bool, Error> {
         let query = sql::SubscriptionIdle { names: &names, counts_owed: &relays };
         Ok(self.only_row(query).await?.try_get("is_idle")?)
+    }
+
+    /// Whether an open transaction has recorded events or enqueued jobs.
+    pub(crate) async fn has_uncommitted_work(&self) -> Result<bool, Error> {
+        Ok(self.only_row(sql::OwedUncommitted).await?.try_get("has_uncommitted_work")?)
     }
 
     /// The backlog of these subscriptions by id. They share a budget of rows to count. What the

@@ -98,6 +98,12 @@ impl Store {
         rows.map(drop).map_err(|error| no_table(error, table))
     }
 
+    /// The replicated tables whose triggers do not fire for that, each with the SQL that cures it.
+    pub(crate) async fn replicated_tables(&self) -> Result<Vec<(String, String)>, Error> {
+        let read = |row: &Row| Ok((row.try_get("name")?, row.try_get("cure")?));
+        self.query(sql::DoctorReplicated).await?.iter().map(read).collect()
+    }
+
     /// Every watch but the timers, by table and type.
     pub(crate) async fn watches(&self) -> Result<Vec<WatchReport>, Error> {
         let mut reports = self.watches_and_timers().await?;

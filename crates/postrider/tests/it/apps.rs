@@ -2,6 +2,7 @@
 
 mod dropped;
 mod renames;
+mod versions;
 mod watches;
 
 use postrider::admin::{self, Limits};

@@ -1,9 +1,9 @@
 //! Backlog limits: when `record` refuses events, and when it accepts them again.
 
-use postrider::admin::{BacklogScope, BacklogState, ConcernKind};
+use postrider::admin::{BacklogScope, BacklogState, BulkAction, ConcernKind, JobSelection};
 use postrider::{ErrorKind, NewEvent};
 
-use crate::fixture::Fixture;
+use crate::fixture::{Fixture, event_type};
 
 const REFUSING: &str = "select count(*) from postrider.backlog_limit where is_refusing";
 const MEASURE: &str = "select postrider.measure_backlogs('infinity')";
@@ -159,4 +159,33 @@ async fn a_slow_measurement_is_repeated_only_after_twenty_times_its_duration() {
         fixture.sql(&format!("select postrider.measure_backlogs({at}) from first")).await;
         assert_eq!(fixture.count(repeated).await, repeats, "at {at}");
     }
+}
+
+#[tokio::test]
+async fn without_an_engine_a_cancellation_or_a_new_type_is_measured_at_once() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a"]).await;
+    fixture.subscription("mail", &["a"]).await;
+    let admin = fixture.admin().await;
+    admin.limit_backlog(BacklogScope::Tenant, "acme", 1).await.unwrap();
+
+    for way in ["one", "by id", "all"] {
+        assert!(!is_refused(&fixture, "'a', 's', tenant => 'acme'").await, "before {way}");
+        let relay = fixture.engine().start().await.unwrap();
+        fixture.wait_fanned_out().await;
+        relay.shutdown().await;
+        assert!(is_refused(&fixture, "'a', 's', tenant => 'acme'").await);
+
+        let job = fixture.count("select id from postrider.job").await;
+        let all = JobSelection::default();
+        match way {
+            "one" => _ = admin.cancel_job(job).await.unwrap(),
+            "by id" => _ = admin.change_jobs_by_id(BulkAction::Cancel, &[job]).await.unwrap(),
+            _ => _ = admin.change_jobs(BulkAction::Cancel, &all, |_, _| ()).await.unwrap(),
+        }
+    }
+
+    admin.declare_types(&[event_type("b")]).await.unwrap();
+    assert!(!is_refused(&fixture, "'b', 's', tenant => 'acme'").await);
+    assert!(is_refused(&fixture, "'b', 's', tenant => 'acme'").await);
 }

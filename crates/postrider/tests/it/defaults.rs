@@ -5,13 +5,15 @@ use std::time::Duration;
 
 use postrider::admin::{self, Admin, Limits};
 use postrider::{
-    Database, Engine, HandlerError, Kind, NewEvent, NewJob, Schema, Subscription, migrate,
+    Database, Engine, HandlerError, Kind, NewEvent, NewJob, OnFailure, Schema, Subscription,
+    migrate,
 };
-use postrider_testkit::{Pooler, TestDatabase, wait_until};
+use postrider_testkit::{Pooler, TestDatabase, TestServer, wait_until};
 
 use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::health::wait_well;
 use crate::support::{Seen, eager};
+use crate::warnings::logged;
 
 /// Each is what some database has.
 const DEFAULTS: [&[&str]; 6] = [
@@ -275,4 +277,51 @@ async fn the_server_is_told_to_notice_a_closed_connection_during_a_statement() {
     fixture.admin().await.pause_queue("default", true).await.unwrap();
     let expected = if cfg!(target_os = "linux") { "5s" } else { "0" };
     assert_eq!(fixture.texts("select distinct value from public.seen").await, [expected]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs its own server"]
+async fn claims_stay_durable_when_a_reload_turns_synchronous_commit_off() {
+    let server = TestServer::own().await;
+    let mut fixture = Fixture::on(&server).await;
+    fixture.declare(&["a.b"]).await;
+    // A trigger that waits for the commit sees the level with which it is made.
+    let watch = "create table public.told (level text);
+        create function public.tell() returns trigger language plpgsql as $$
+          begin insert into public.told values (current_setting('synchronous_commit')); return null;
+          end $$;
+        create constraint trigger tell after insert on postrider.lease initially deferred
+          for each row execute function public.tell()";
+    fixture.sql(watch).await;
+
+    let seen = Seen::default();
+    let ordered = |name| eager(name, &["a.b"], 3).in_order(OnFailure::Block);
+    let subscriptions = [eager("plain", &["a.b"], 3), ordered("keys"), ordered("batches").batch(9)];
+    let engine = subscriptions
+        .into_iter()
+        .fold(fixture.engine(), |engine, one| engine.subscribe(one, seen.handler()));
+    let engine = engine.start().await.unwrap();
+    fixture.record("a.b", "before").await;
+    seen.wait_for(3).await;
+
+    fixture.sql("alter system set synchronous_commit = off").await;
+    fixture.sql("select pg_reload_conf()").await;
+    let is_off = "select count(*) where current_setting('synchronous_commit') = 'off'";
+    fixture.wait_count(is_off, 1).await;
+    fixture.record("a.b", "after").await;
+    seen.wait_for(6).await;
+    engine.shutdown().await;
+
+    let levels = fixture.texts("select distinct level from public.told order by 1").await;
+    assert_eq!(levels, ["local", "on"]);
+}
+
+#[tokio::test]
+async fn a_start_says_that_it_writes_although_read_only_is_a_default() {
+    let fixture = Fixture::new().await;
+    for (default, expected) in [("on", 1), ("off", 0)] {
+        set(&fixture, &[&format!("default_transaction_read_only = {default}")]).await;
+        let start = async { fixture.engine().start().await.unwrap().shutdown().await };
+        assert_eq!(logged("default_transaction_read_only", start).await.len(), expected);
+    }
 }

@@ -184,6 +184,7 @@ mod unreachable_brokers;
 mod unread_responses;
 mod waiting;
 mod wake_lock;
+mod warnings;
 mod watch;
 mod watch_decoding;
 mod watch_health;

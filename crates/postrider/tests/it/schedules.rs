@@ -2,13 +2,16 @@
 
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
 use postrider::admin::{Limits, ScheduleFilter};
 use postrider::{CatchUp, ErrorKind, NewSchedule, Periodic, Recorder, ScheduleSet, Schema};
 use proptest::prelude::*;
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
+use tokio_postgres::{AsyncMessage, NoTls};
 
 use crate::fixture::Fixture;
+use crate::warnings::logged;
 
 const YEAR: Duration = Duration::from_secs(366 * 86_400);
 const JOBS: &str = "select count(*) from postrider.job";
@@ -159,7 +162,7 @@ async fn an_engine_finds_a_tick_for_every_expression_that_sql_accepts() {
         field("([0-9]|2[34])", "0"),
         field("([0-9]|29|3[0-2])", "L|l|\\?"),
         field("([0-4]|1[23]|JAN|feb|DEC)", "2"),
-        field(weekday, &format!("\\?|{weekday}(#[0-6]|L)")),
+        field(weekday, &format!("\\?|{weekday}(#[0-6]|L)|\\+{weekday}(-{weekday}|#2)?")),
     ]
     .join(" ");
     let expressions = proptest::string::string_regex(&pattern).unwrap().boxed();
@@ -180,4 +183,49 @@ async fn an_engine_finds_a_tick_for_every_expression_that_sql_accepts() {
         refused.extend(checked.await.err().map(|error| error.to_string()));
     }
     assert_eq!(refused[..refused.len().min(20)], [""; 0]);
+}
+
+#[tokio::test]
+async fn a_schedule_that_restricts_both_days_warns_until_it_requires_both() {
+    let fixture = Fixture::new().await;
+    fixture.kinds(&["digest"]).await;
+    let (client, mut connection) = tokio_postgres::connect(&fixture.db.url(), NoTls).await.unwrap();
+    let notices = futures_util::stream::poll_fn(move |context| connection.poll_message(context));
+    let notices = tokio::spawn(notices.collect::<Vec<_>>());
+
+    for cron in ["0 0 13 * FRI", "0 0 13 * FRI", "0 0 13 * +FRI", "0 0 ? * FRI", "@daily"] {
+        let set = "select postrider.set_schedule('digest', 'k', $1)";
+        client.execute(set, &[&cron]).await.unwrap();
+    }
+    drop(client);
+
+    let notices = notices.await.unwrap();
+    let [Ok(AsyncMessage::Notice(warning))] = &notices[..] else { panic!("{notices:?}") };
+    assert!(warning.hint().unwrap().contains("+FRI"), "{warning:?}");
+}
+
+#[tokio::test]
+async fn ticks_beyond_the_limit_of_catching_up_are_reported() {
+    let mut fixture = Fixture::new().await;
+    fixture.kinds(&["digest"]).await;
+    let periodic = Periodic::new("yearly", "digest", "@yearly").unwrap();
+    let engine = fixture.engine().periodic(periodic.catch_up(CatchUp::All, 100));
+    engine.declare_only().await.unwrap();
+    let schedule = yearly("k").catch_up(CatchUp::All);
+    Recorder::default().set_schedule(&mut fixture.client, &schedule).await.unwrap();
+
+    // Without a relay, it fires only when it is asked to.
+    let engine = fixture.engine().without_relay().start().await.unwrap();
+    for (years_ago, expected) in [(99, 0), (100, 2)] {
+        let first = format!("date_trunc('year', now(), 'UTC') - interval '{years_ago} years'");
+        let overdue = format!(
+            "set timezone = 'UTC'; delete from postrider.periodic_tick;
+             update postrider.periodic set next_due_at = {first};
+             update postrider.schedule set due_at = {first}, next_tick_at = {first}"
+        );
+        fixture.sql(&overdue).await;
+        let lines = logged("get no job", async { engine.enqueue_ticks().await.unwrap() }).await;
+        assert_eq!(lines.len(), expected, "{lines:?}");
+    }
+    engine.shutdown().await;
 }

@@ -249,3 +249,18 @@ async fn a_newer_schema_refuses_old_programs_at_start_and_leaves_those_that_run_
     engine.shutdown().await;
     assert_eq!(seen.subjects("s"), ["after", "before"]);
 }
+
+#[tokio::test]
+async fn only_a_handle_that_is_dropped_while_its_engine_runs_is_reported() {
+    let fixture = Fixture::new().await;
+    let start = async || fixture.engine().start().await.unwrap();
+    let dropped = async { drop(start().await) };
+    assert_eq!(crate::warnings::logged("was dropped", dropped).await.len(), 1);
+
+    let ended = async {
+        start().await.shutdown().await;
+        start().await.run_until(async {}).await.unwrap();
+        fixture.engine().run_due().await.unwrap();
+    };
+    assert_eq!(crate::warnings::logged("was dropped", ended).await, [""; 0]);
+}

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use postrider::testing::Testing;
 use postrider::{
-    Database, Delivery, EngineBuilder, ErrorKind, HandlerError, Job, JobState, Kind, OnFailure,
-    Periodic, Schema, Subscription, migrate,
+    CatchUp, Database, Delivery, EngineBuilder, ErrorKind, HandlerError, Job, JobState, Kind,
+    OnFailure, Periodic, Schema, Subscription, migrate,
 };
 use postrider_testkit::TestDatabase;
 use serde_json::{Value, json};
 
 use crate::fixture::{Fixture, event_type};
+use crate::warnings::logged;
 
 const HOUR: Duration = Duration::from_secs(3600);
 
@@ -131,4 +132,45 @@ async fn nothing_changes_in_a_database_that_is_not_named_for_tests() {
         assert!(error.to_string().contains("is not a test database"), "{error}");
     }
     client.batch_execute(&format!("drop database {name} with (force)")).await.unwrap();
+}
+
+#[tokio::test]
+async fn advancing_gives_a_daily_job_the_ticks_that_the_manual_lists() {
+    let (fixture, testing) = declared().await;
+    // The ticks are half a day away, so that none comes during the test.
+    let hour = "select extract(hour from now() at time zone 'UTC' + interval '12 hours')::bigint";
+    let cron = format!("0 {} * * *", fixture.count(hour).await);
+    let daily = Periodic::new("daily", "remind", cron).unwrap().catch_up(CatchUp::All, 9);
+    let hours_before_next =
+        "select (extract(epoch from p.next_due_at - j.tick_at) / 3600)::int::text
+        from postrider.periodic p, postrider.job_history j order by j.id";
+
+    for (advances, expected) in [
+        (&[24, 24, 24][..], &["24", "24", "24"][..]),
+        (&[72], &["72", "48", "24"]),
+        (&[36], &["36", "24"]),
+    ] {
+        testing.clear().await.unwrap();
+        shop(&fixture).periodic(daily.clone()).declare_only().await.unwrap();
+        for hours in advances {
+            testing.advance_time(*hours * HOUR).await.unwrap();
+            shop(&fixture).periodic(daily.clone()).run_due().await.unwrap();
+        }
+        assert_eq!(fixture.texts(hours_before_next).await, expected);
+    }
+}
+
+#[tokio::test]
+async fn running_due_work_before_the_commit_is_reported() {
+    let (fixture, _) = declared().await;
+    for (statements, expected) in [
+        ("begin; select postrider.record('order.placed', 'o:1')", 1),
+        ("commit; begin; select postrider.enqueued()", 0),
+        ("select postrider.enqueue('remind')", 1),
+        ("commit", 0),
+    ] {
+        fixture.sql(statements).await;
+        let run = async { _ = shop(&fixture).run_due().await.unwrap() };
+        assert_eq!(logged("open transaction", run).await.len(), expected, "{statements}");
+    }
 }

@@ -1,9 +1,16 @@
 //! Watched tables written by PostgreSQL logical replication.
 
+use postrider::Schema;
+use postrider::admin::{self, Level, Limits};
 use postrider_embedded::PrivateServer;
 use postrider_testkit::{TestServer, wait_until};
 
 use crate::fixture::{Fixture, PATIENCE};
+use crate::watch::orders;
+
+const WATCH: &str = "select postrider.watch('orders', 'order.changed', 'order:{id}')";
+const ALWAYS: &str = "alter table orders enable always trigger postrider_watch_1_rows,
+    enable always trigger postrider_watch_1_update";
 
 /// A database with a watched table.
 async fn watched(server: &PrivateServer) -> Fixture {
@@ -71,4 +78,53 @@ async fn rows_that_a_subscription_applies_are_events_of_the_copy_only_when_that_
     wait_for("applied rows are events", &copy, events, &asked_for).await;
     assert_eq!(copy.count("select count(*) from postrider.owed").await, 2);
     copy.sql("drop subscription shop").await;
+}
+
+#[tokio::test]
+async fn triggers_that_fire_always_still_do_after_they_are_made_anew() {
+    let fixture = orders().await;
+    fixture.sql(&format!("{WATCH}; {ALWAYS}")).await;
+    let as_replica = "set session_replication_role = replica;
+        insert into orders values (1, 'new'); update orders set state = 'paid'; delete from orders;
+        reset session_replication_role";
+    let swap = "create table next (like orders including all) partition by hash (id);
+        create table part partition of next for values with (modulus 1, remainder 0);
+        alter table orders rename to retired; alter table next rename to orders";
+
+    let mut events = 0;
+    for change in [
+        WATCH,
+        "select postrider.watch('orders', 'order.changed', 'order:{id}', '{state,note}')",
+        "select postrider.rewatch('orders')",
+        "alter table orders drop note cascade; select postrider.rewatch('orders')",
+        &format!("{swap}; select postrider.rewatch('orders')"),
+        "select postrider.rewatch('orders')",
+    ] {
+        fixture.sql(change).await;
+        fixture.sql(as_replica).await;
+        events += 3;
+        assert_eq!(fixture.count("select count(*) from postrider.event").await, events, "{change}");
+    }
+
+    let ordinary = ALWAYS.replace(" always", "");
+    fixture.sql(&format!("{ordinary}; select postrider.rewatch('orders'); {as_replica}")).await;
+    assert_eq!(fixture.count("select count(*) from postrider.event").await, events);
+}
+
+#[tokio::test]
+async fn the_doctor_reports_a_replicated_table_until_its_triggers_fire_always() {
+    let fixture = orders().await;
+    fixture.sql(WATCH).await;
+    // This row is all that a subscription leaves in the catalog of its database.
+    fixture.sql("insert into pg_subscription_rel values (1, 'orders'::regclass, 'r')").await;
+    let doctor = async || {
+        let report =
+            admin::examine(&fixture.database(), &Schema::default(), Limits::default()).await;
+        report.unwrap().findings.into_iter().find(|finding| finding.check == "watches").unwrap()
+    };
+
+    let finding = doctor().await;
+    assert_eq!(finding.level, Level::Warning, "{finding:?}");
+    fixture.sql(finding.advice.unwrap().split_once("run: ").unwrap().1).await;
+    assert_eq!(doctor().await.level, Level::Ok);
 }

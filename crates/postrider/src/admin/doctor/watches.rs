@@ -5,9 +5,15 @@ use crate::model::watch::{Watch, WatchReport};
 
 const CHECK: &str = "watches";
 
-/// Returns one finding for each unhealthy watch.
-pub(super) fn watches(watches: &[WatchReport]) -> Vec<Finding> {
-    let findings: Vec<Finding> = watches.iter().filter_map(finding).collect();
+/// Returns one finding for each unhealthy watch, and for each `replicated` table with its cure.
+pub(super) fn watches(watches: &[WatchReport], replicated: &[(String, String)]) -> Vec<Finding> {
+    let mut findings: Vec<Finding> = watches.iter().filter_map(finding).collect();
+    findings.extend(replicated.iter().map(|(table, cure)| {
+        let found =
+            format!("rows that reach {table} by logical replication fire no watch or timer");
+        let advice = format!("remove those here if only the source needs them, or run: {cure}");
+        Finding::warning(CHECK, found, advice)
+    }));
     if !findings.is_empty() {
         return findings;
     }

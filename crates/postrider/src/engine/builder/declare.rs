@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use postrider_core::{SinkKind, Subscription};
 
 use super::EngineBuilder;
+use super::versions::Comparison;
 use crate::admin::subscriptions::{check_rename, name_taken};
 use crate::admin::{self, Admin, reserved};
 use crate::model::app::{AppStart, AppVersion, Label};
@@ -72,6 +73,7 @@ impl EngineBuilder {
         let subscriptions = [&forwards, handled].concat();
 
         let unknown_renames = self.store_renames(store, &subscriptions).await?;
+        let comparison = Comparison::read(store, &self.types, &subscriptions).await?;
         let declared =
             store.declare_from(&self.types, &subscriptions, &self.backfills, None).await?;
         // The last first, because an earlier rename leads to its former name.
@@ -83,12 +85,16 @@ impl EngineBuilder {
             tracing::warn!(subscription = name, glob, "a glob matches no declared type");
         }
         self.warn_of_withheld_types(&admin).await?;
+        comparison.warn_of_types();
+        comparison.warn_of_subscriptions(store).await?;
+        self.note_forwards_of_others(store).await?;
 
         for periodic in &self.periodic {
+            comparison.warn_of_periodic(store, periodic).await?;
             admin::periodic::declare(store, periodic).await?;
         }
-        let mut watch_ids = self.store_watches(store, is_in_fleet).await?;
-        watch_ids.extend(self.store_timers(store, handled, is_in_fleet).await?);
+        let mut watch_ids = self.store_watches(store, &comparison, is_in_fleet).await?;
+        watch_ids.extend(self.store_timers(store, handled, &comparison, is_in_fleet).await?);
 
         let app = self.store_app(store, &subscriptions, &watch_ids, is_strict).await?;
         forwards.retain(|forward| forward.sink != SinkKind::Pull);
@@ -120,6 +126,24 @@ impl EngineBuilder {
             if !info.left_out.is_empty() {
                 let types = info.left_out.join(", ");
                 tracing::warn!("`{name}` does not receive {types}; declare that as external");
+            }
+        }
+        Ok(())
+    }
+
+    /// Logs the subscriptions that the app does not declare, but whose sink it forwards to.
+    async fn note_forwards_of_others(&self, store: &Store) -> Result<(), Error> {
+        let forwards = Vec::from_iter(self.forwarded().filter(|own| own.sink != SinkKind::Pull));
+        if forwards.is_empty() {
+            return Ok(());
+        }
+
+        for stored in store.subscriptions().await? {
+            let Subscription { name, sink, .. } = &stored.declared;
+            let is_own = forwards.iter().any(|own| stored.is_named(&own.name));
+            if !is_own && forwards.iter().any(|own| own.sink == *sink) {
+                let sink = sink.as_str();
+                tracing::info!("this worker also delivers for `{name}`, whose sink is {sink}");
             }
         }
         Ok(())

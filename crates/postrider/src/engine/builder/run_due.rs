@@ -105,7 +105,15 @@ impl EngineBuilder {
 
         let observer = engine.observer();
         engine.shutdown().await;
-        ended.map(|()| observer.counts())
+        ended?;
+
+        if observer.store.has_uncommitted_work().await? {
+            tracing::warn!(
+                "an open transaction has recorded events or enqueued jobs, which `run_due` cannot \
+                 see; commit it first"
+            );
+        }
+        Ok(observer.counts())
     }
 
     async fn run_until_cutoff(self, cutoff: &Cutoff) -> Result<RunReport, Error> {

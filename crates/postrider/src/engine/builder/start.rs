@@ -9,7 +9,7 @@ use std::time::Duration;
 use postrider_core::{SinkKind, Subscription};
 
 use super::EngineBuilder;
-use crate::connect::Pooling;
+use crate::connect::{Pooling, Settings};
 use crate::engine::claim::ProcessLimits;
 use crate::engine::consume::{Handler, HandlerMode};
 use crate::engine::lifecycle::{self, EngineParts, Handle};
@@ -21,6 +21,10 @@ use crate::{Error, ErrorKind, Fleet, Recorder, admin, migrate};
 const POOLED: &str = "connected through a pooler in transaction mode, so events are found by \
     polling; set session_database (--session-url) to a direct connection, or set poll_only \
     (--poll-only)";
+
+/// The warning for a database or a role whose transactions are read-only by default.
+const READ_ONLY: &str = "default_transaction_read_only is on for this database or role, but the \
+    engine writes anyway; stop the engine to stop its writes, or reset that setting";
 
 /// How long startup waits for a server that has no free connections.
 const START_WAIT: Duration = Duration::from_secs(5 * 60);
@@ -47,10 +51,13 @@ impl EngineBuilder {
         if self.fleet.as_ref().is_some_and(Fleet::is_citus) && self.poll > CITUS_POLL {
             self = self.poll_interval(CITUS_POLL);
         }
-        match self.fleet.clone() {
-            Some(fleet) => Box::pin(self.start_fleet(fleet)).await,
-            None => lifecycle::start(self.prepare(None).await?).await,
-        }
+
+        let mut handle = match self.fleet.clone() {
+            Some(fleet) => Box::pin(self.start_fleet(fleet)).await?,
+            None => lifecycle::start(self.prepare(None).await?).await?,
+        };
+        handle.warn_if_dropped();
+        Ok(handle)
     }
 
     /// Does what [`EngineBuilder::start`] does, but starts nothing. Use this in a deployment, so
@@ -105,6 +112,9 @@ impl EngineBuilder {
         let is_in_fleet = main.is_some() || self.fleet.is_some();
         let storing = self.store_declarations(&store, &subscriptions, is_strict, is_in_fleet);
         let stored = Box::pin(storing).await?;
+        if self.database.settings_known().is_some_and(Settings::is_read_only) {
+            tracing::warn!("{READ_ONLY}");
+        }
 
         let database = match store.listed() {
             Some(listed) => Some(listed.name().into()),

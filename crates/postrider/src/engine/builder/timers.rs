@@ -6,6 +6,7 @@ use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
 use super::EngineBuilder;
+use super::versions::Comparison;
 use super::watches::{OWNER_HINT, is_missing_table, require_owner};
 use crate::admin::Admin;
 use crate::model::timer::{Timer, TimerReport};
@@ -33,12 +34,13 @@ impl EngineBuilder {
         &self,
         store: &Store,
         handled: &[Subscription],
+        comparison: &Comparison<'_>,
         is_in_fleet: bool,
     ) -> Result<Vec<i32>, Error> {
         let mut ids = Vec::new();
         for timer in &self.app.timers {
             let kind = handled.iter().find(|kind| kind.name == timer.kind);
-            match self.store_timer(store, timer, kind).await {
+            match self.store_timer(store, timer, kind, comparison).await {
                 Ok(id) => ids.extend(id),
                 // Not every database of a fleet needs to have the application's tables.
                 Err(error) if is_in_fleet && is_missing_table(&error) => {
@@ -56,6 +58,7 @@ impl EngineBuilder {
         store: &Store,
         declared: &Timer,
         kind: Option<&Subscription>,
+        comparison: &Comparison<'_>,
     ) -> Result<Option<i32>, Error> {
         let stored = store.timer(&declared.kind).await?;
         // The worker that handles the kind has its version, and stores it before the timer.
@@ -72,6 +75,10 @@ impl EngineBuilder {
             require_owner(store).await?;
             return set(store, &timer).await;
         };
+        if stored.comparable_with(&timer) != timer {
+            let versions = comparison.of_subscription(&timer.kind);
+            comparison.warn_of_difference(&describe(&timer), "its job kind's", versions);
+        }
         if !is_outdated(store, kind, &stored).await? {
             update(store, &timer, &stored).await?;
         }

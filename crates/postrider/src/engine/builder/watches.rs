@@ -5,6 +5,7 @@
 use std::collections::HashSet;
 
 use super::EngineBuilder;
+use super::versions::Comparison;
 use crate::model::watch::{Watch, WatchDeclaration, WatchReport, WatchState};
 use crate::store::{Store, missing_table};
 use crate::{Error, ErrorKind};
@@ -28,6 +29,7 @@ impl EngineBuilder {
     pub(super) async fn store_watches(
         &self,
         store: &Store,
+        comparison: &Comparison<'_>,
         is_in_fleet: bool,
     ) -> Result<Vec<i32>, Error> {
         if self.app.watches.is_empty() {
@@ -37,7 +39,7 @@ impl EngineBuilder {
         let known = store.watches().await?;
         let mut ids = Vec::new();
         for declared in &self.app.watches {
-            match self.store_watch(store, declared, &known).await {
+            match self.store_watch(store, declared, &known, comparison).await {
                 Ok(id) => ids.push(id),
                 // Not every database of a fleet needs to have the application's tables.
                 Err(error) if is_in_fleet && is_missing_table(&error) => {
@@ -54,6 +56,7 @@ impl EngineBuilder {
         store: &Store,
         declared: &WatchDeclaration,
         known: &[WatchReport],
+        comparison: &Comparison<'_>,
     ) -> Result<i32, Error> {
         let Some(table) = store.full_table_name(&declared.watch.table).await? else {
             return Err(missing_table(&declared.watch.table));
@@ -66,7 +69,7 @@ impl EngineBuilder {
         }
 
         match known.iter().find(|report| report.is_for(&declared.watch)) {
-            Some(report) => self.update_watch(store, &declared, report).await,
+            Some(report) => self.update_watch(store, &declared, report, comparison).await,
             None => create(store, &declared).await,
         }
     }
@@ -76,12 +79,31 @@ impl EngineBuilder {
         store: &Store,
         declared: &WatchDeclaration,
         stored: &WatchReport,
+        comparison: &Comparison<'_>,
     ) -> Result<i32, Error> {
         let watch = &declared.watch;
-        let has_changed = stored.comparable_declaration(declared) != *declared;
+        if stored.tombstones && declared.tombstones.is_none() {
+            tracing::warn!(
+                "{} keeps its tombstones, which its declaration does not name; declare \
+                 `tombstones` as true to keep them, or as false to end them",
+                describe(watch)
+            );
+        }
+
+        // `rewatch` may have taken `named_only` away, without which the events are the same.
+        let mut comparable = stored.comparable_declaration(declared);
+        let lacks_named_only = watch.named_only && !comparable.watch.named_only;
+        comparable.watch.named_only |= watch.named_only;
+        let has_changed = comparable != *declared;
+        if has_changed {
+            let versions = comparison.of_type(&watch.event_type);
+            comparison.warn_of_difference(&describe(watch), "its event type's", versions);
+        }
+
         // A disabled trigger is an operator's doing, and stays.
         let is_broken = matches!(stored.info.state, WatchState::Lost | WatchState::Partial);
-        if !(has_changed || is_broken) || self.has_older_type(store, &watch.event_type).await? {
+        let needs_update = has_changed || lacks_named_only || is_broken;
+        if !needs_update || self.has_older_type(store, &watch.event_type).await? {
             return Ok(stored.info.id);
         }
 
@@ -92,11 +114,17 @@ impl EngineBuilder {
         }
 
         match replace(store, declared, stored).await {
-            Err(error) if !has_changed => {
-                tracing::warn!(%error, "{} misses changes, and was not repaired", describe(watch));
+            Ok(id) => warn_of_gap(store, watch, stored).await.map(|()| id),
+            Err(error) if has_changed => Err(error),
+            Err(error) => {
+                let problem = if is_broken {
+                    "misses changes, and was not repaired"
+                } else {
+                    "cannot have named_only; remove that option from its declaration"
+                };
+                tracing::warn!(%error, "{} {problem}", describe(watch));
                 Ok(stored.info.id)
             }
-            replaced => replaced,
         }
     }
 
@@ -134,6 +162,24 @@ async fn replace(
         store.rewatch(&declared.watch.table, None).await?;
     }
     store.watch(declared).await
+}
+
+/// Warns if a watch that was missing changes no longer is, because its alert ends with that.
+async fn warn_of_gap(store: &Store, watch: &Watch, before: &WatchReport) -> Result<(), Error> {
+    if !before.loses_changes() {
+        return Ok(());
+    }
+
+    if store.watches().await?.iter().any(|now| now.is_for(watch) && !now.loses_changes()) {
+        let Watch { table, event_type, .. } = watch;
+        tracing::warn!(
+            problem = before.problem,
+            "{} is repaired, but the changes that it has missed have no events; to record the \
+             rows as they are now, run: postrider watch '{table}' {event_type} --snapshot=again",
+            describe(watch)
+        );
+    }
+    Ok(())
 }
 
 pub(super) fn is_missing_table(error: &Error) -> bool {

@@ -34,8 +34,8 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
         }
     }
 
-    // If this is the last engine, nothing measures after it. Its last measurement then decides for
-    // some minutes whether writers are refused, so that measurement should be fresh.
+    // If this is the last engine, nothing measures after it. Writers then count from its last
+    // measurement until the next engine runs, so that measurement should be fresh.
     if may_have_limits {
         let _ = tokio::time::timeout(LAST_WITHIN, store.measure_backlogs(true)).await;
     }

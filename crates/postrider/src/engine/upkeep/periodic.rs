@@ -15,11 +15,11 @@ use std::time::Duration;
 use tokio::sync::watch;
 
 use super::schedules;
-use crate::Error;
 use crate::engine::signals::Signals;
 use crate::model::pace::Pace;
 use crate::periodic::schedule::Schedule;
 use crate::store::{DuePeriodic, Fired, Store};
+use crate::{CatchUp, Error};
 
 /// How far back a check between full scans looks. A schedule is overdue for longer only after a
 /// time without checks.
@@ -135,6 +135,19 @@ async fn fire(store: &Store, due: &DuePeriodic) -> Result<Fired, Error> {
             cause = due.name,
             name = due.name,
             "the kind of a periodic job is deleted; skipping ticks"
+        );
+    }
+
+    if fired == Fired::Enqueued
+        && due.catch_up == CatchUp::All.as_str()
+        && let Some(first) = plan.ticks.first().filter(|first| **first > due.next_due_at)
+    {
+        tracing::warn!(
+            "the ticks of `{}` from {} until before {first} get no job, because `catch_up_max` is \
+             {}; raise that to catch up after a longer time without a relay",
+            due.name,
+            due.next_due_at,
+            due.catch_up_max
         );
     }
     Ok(fired)

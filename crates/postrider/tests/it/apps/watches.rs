@@ -6,7 +6,9 @@ use postrider::admin::Watch;
 use postrider::{EngineBuilder, HandlerError, Job, Kind, Wait};
 use serde_json::Value;
 
+use super::versions::warnings;
 use crate::fixture::{Fixture, event_type};
+use crate::warnings::logged;
 
 const TABLE: &str = "create table public.orders (order_id int primary key, state text, price int)";
 const COLUMNS: &str = "select array_to_string(columns, ' ') from postrider.watch";
@@ -86,4 +88,55 @@ async fn a_condition_is_reported_until_something_can_wake_it() {
     admin.unwatch("orders", "changed").await.unwrap();
     fixture.record("changed", "order:8").await;
     assert!(fixture.found_by("conditions").await.is_empty());
+}
+
+#[tokio::test]
+async fn a_start_that_repairs_a_watch_says_that_changes_were_missed() {
+    let fixture = Fixture::new().await;
+    fixture.sql(TABLE).await;
+    let start = || warnings("is repaired", watching(&fixture, 1, orders()));
+    assert_eq!(start().await, [""; 0]);
+
+    fixture.sql("alter table orders drop price cascade").await;
+    let advice = "postrider watch 'public.orders' changed --snapshot=again";
+    let lines = start().await;
+    assert!(matches!(&lines[..], [line] if line.contains(advice)), "{lines:?}");
+    assert_eq!(start().await, [""; 0]);
+
+    // New triggers do not cure this fault.
+    let name = fixture.db.name();
+    fixture.sql(&format!("alter database {name} set session_replication_role = replica")).await;
+    assert_eq!(start().await, [""; 0]);
+}
+
+#[tokio::test]
+async fn a_start_reports_tombstones_that_its_declaration_does_not_name() {
+    let fixture = Fixture::new().await;
+    fixture.sql(TABLE).await;
+
+    for (tombstones, expected) in [(Some(true), 0), (None, 1), (Some(false), 0), (None, 0)] {
+        let declared =
+            tombstones.map_or_else(|| orders().into(), |is_on| orders().tombstones(is_on));
+        let app = fixture.engine().declare(event_type("changed")).declare_watch(declared);
+        assert_eq!(warnings("keeps its tombstones", app).await.len(), expected);
+    }
+}
+
+#[tokio::test]
+async fn a_watch_that_loses_named_only_says_so_and_its_app_still_starts() {
+    let fixture = Fixture::new().await;
+    fixture.sql(TABLE).await;
+    let app = |watch: Watch| watching(&fixture, 1, watch.columns(["state"]));
+    app(orders().named_only()).declare_only().await.unwrap();
+    let changer = "create trigger same before update on orders for each row
+        execute function suppress_redundant_updates_trigger()";
+    fixture.sql(changer).await;
+
+    let admin = fixture.admin().await;
+    let rewatch = || async { _ = admin.rewatch("orders", None).await.unwrap() };
+    assert_eq!(logged("named_only", rewatch()).await.len(), 1);
+    assert_eq!(logged("named_only", rewatch()).await, [""; 0]);
+
+    assert_eq!(warnings("named_only", app(orders().named_only())).await.len(), 1);
+    assert_eq!(warnings("named_only", app(orders())).await, [""; 0]);
 }
