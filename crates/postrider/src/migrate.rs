@@ -276,6 +276,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         ..migration!(88, "unseen_steps", "0088_unseen_steps")
     },
     migration!(89, "portal_revocations", "0089_portal_revocations"),
+    migration!(90, "unopened_sinks", "0090_unopened_sinks"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a

@@ -1,12 +1,12 @@
 -- Finds the subscriptions and kinds whose jobs a live process takes. Handlers and custom sinks
 -- register, a pull names its subscription in its session, and a process that delivers webhooks also
--- fans them out. Broker sinks do not register, so any engine counts for them.
+-- fans them out. Built-in sinks do not register, because an engine names them in its session.
 --
 -- Gives the CTE `handled (id)`, and its helpers `live` and `registered`.
 --
 -- Indexes: session_live, a_session_registers_once.
 live as materialized (
-  select o.id, o.name, o.version = 'pull' as is_pull
+  select o.id, o.name, o.host, o.version, o.sinks, o.unopened_sinks
   from {schema}.session o
   where o.ended_at is null and o.expires_at >= now()
 ),
@@ -29,7 +29,7 @@ handled as materialized (
         then exists (select from registered r where r.name = 'webhook.delivery')
       when s.sink in ('handler', 'pull')
         then s.id in (select r.id from registered r)
-          or 'pull ' || s.name in (select o.name from live o where o.is_pull)
-      else exists (select from live o where not o.is_pull)
+          or 'pull ' || s.name in (select o.name from live o where o.version = 'pull')
+      else exists (select from live o where {has_sink_open(session => o, subscription => s)})
     end
 )

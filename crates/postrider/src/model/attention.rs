@@ -197,6 +197,10 @@ impl ConcernKind {
             Self::DatabaseAlerts => "see the alerts of that database",
             Self::UnfinishedMove => UNFINISHED_MOVE_ADVICE,
             Self::UnfinishedErasure => "repeat it with the same selection",
+            Self::UnhandledJobs if details.contains_key("needed_sink") => {
+                "start a process that has this sink, which for a built-in one is `postrider \
+                 serve`; if one runs, its log says why it cannot open the sink"
+            }
             Self::UnhandledJobs => match details.get("waits_for").and_then(Value::as_str) {
                 Some("pull") => "start a client that pulls these jobs, or pause or cancel them",
                 Some("webhooks") => "start `postrider serve` with the master key",
@@ -267,7 +271,10 @@ impl ConcernKind {
                 format!("{} poisoned: the fan-out keeps failing", events("events"))
             }
             Self::UnhandledJobs => {
-                format!("{about}: jobs have been due for {age}, but {}", nobody(text("waits_for")))
+                format!(
+                    "{about}: jobs have been due for {age}, but {}",
+                    nobody(text("waits_for"), text("needed_sink"))
+                )
             }
             Self::HeldKeys => format!("{about}: a failed job has been holding its key for {age}"),
             Self::WaitCycle => wait_cycle(details),
@@ -335,11 +342,12 @@ fn unfinished_move(tenant: &str, from: &str, to: &str, age: &str) -> String {
 }
 
 /// Says who is missing for jobs that are due.
-fn nobody(waits_for: &str) -> &'static str {
-    match waits_for {
-        "pull" => "no client pulls them",
-        "webhooks" => "no running process has a master key to send webhooks",
-        _ => "no running process handles them",
+fn nobody(waits_for: &str, needed_sink: &str) -> String {
+    match (waits_for, needed_sink) {
+        ("pull", _) => "no client pulls them".to_owned(),
+        ("webhooks", _) => "no running process has a master key to send webhooks".to_owned(),
+        (_, "") => "no running process handles them".to_owned(),
+        (_, sink) => format!("no running process has its {sink} sink open"),
     }
 }
 

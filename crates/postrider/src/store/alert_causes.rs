@@ -135,7 +135,11 @@ impl Store {
                 _ => (ConcernKind::UnhandledJobs, "handler"),
             };
 
-            let details = json!({"waits_for": waits_for, "owed_age_ms": lasts_ms});
+            let mut details = json!({"waits_for": waits_for, "owed_age_ms": lasts_ms});
+            if waits_for == "handler" && sink != "handler" {
+                details["needed_sink"] = sink.into();
+            }
+
             let raises_alert = kind != ConcernKind::FailingJobs && stalled_ms > alert_after_ms;
             let concern = Concern { raises_alert, ..Concern::new(kind, name, details) };
             concerns.push(with_job(concern, row)?);

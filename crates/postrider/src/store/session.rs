@@ -59,6 +59,16 @@ impl Store {
         renewal(rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no session was opened"))?)
     }
 
+    /// Notes the subscriptions whose sinks a session cannot open.
+    pub(crate) async fn note_unopened_sinks(
+        &self,
+        session: Uuid,
+        ids: &[i32],
+    ) -> Result<(), Error> {
+        let query = sql::SessionUnopenedSinks { session: &session, subscription_ids: &ids };
+        self.query(query).await.map(drop)
+    }
+
     /// Notes that a session handles subscriptions which are declared already.
     pub(crate) async fn register(
         &self,

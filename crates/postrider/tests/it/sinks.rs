@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, LazyLock, Mutex};
 
-use postrider::admin::Admin;
+use postrider::admin::{Admin, ConcernKind};
 use postrider::webhook::{Client, Guard, Webhooks};
 use postrider::{
     ErrorKind, HandlerError, MasterKeys, Outcome, Settings, SinkKind, SinkType, Subscription,
@@ -13,6 +13,7 @@ use postrider_testkit::wait_until;
 
 use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::support::{Seen, eager};
+use crate::warnings::logged;
 
 /// What sinks took: the place that their settings name, and the subject.
 type Taken = Arc<Mutex<Vec<(String, String)>>>;
@@ -355,4 +356,96 @@ async fn older_code_does_not_narrow_the_globs_of_a_running_forward() {
     fixture.record("a.c", "x").await;
     wait_taken(&taken, "here", 1).await;
     new.shutdown().await;
+}
+
+/// Gives the subscription `out` a job that has been due for hours, and that nobody can claim.
+async fn with_old_job(fixture: &Fixture, taken: &Taken) -> Admin {
+    let admin = admin(fixture, taken).await;
+    admin.create_subscription(&to("out", "first")).await.unwrap();
+    let job =
+        "insert into postrider.job (due_at, created_at, subscription_id, origin, priority, tenant)
+        select now() - interval '3 h', now(), id, 'enqueue', 2, '' from postrider.subscription";
+    fixture.sql(job).await;
+    admin
+}
+
+/// Returns the sentence about unhandled jobs, and checks that the other views agree with it.
+async fn unhandled(fixture: &Fixture, admin: &Admin) -> Option<String> {
+    let mut concerns = admin.attention().await.unwrap().items.into_iter();
+    let found = concerns.find(|one| one.kind == ConcernKind::UnhandledJobs).map(|one| one.found);
+
+    let job = fixture.count("select min(id) from postrider.job").await;
+    let waiting = format!("{:?}", admin.waiting(&[job]).await.unwrap());
+    assert_eq!(waiting.contains("no running process handles out"), found.is_some(), "{waiting}");
+    found
+}
+
+#[tokio::test]
+async fn only_a_process_that_has_its_sink_counts_as_handling_a_subscription() {
+    let fixture = Fixture::new().await;
+    let admin = with_old_job(&fixture, &Taken::default()).await;
+    let open =
+        "insert into postrider.session (id, name, version, runs_relay, started_at, expires_at)
+        values (gen_random_uuid(), 'other', '0.3.0', false, now(), now() + '1 day')";
+    fixture.sql(open).await;
+
+    // Engines before 0.2.0 do not name their sinks, and neither do workers over HTTP.
+    for (session, is_handled) in [
+        ("sinks = '{}'", false),
+        ("sinks = '{kafka}'", false),
+        ("sinks = '{kafka,mqtt}'", true),
+        ("sinks = null", true),
+        ("version = 'pull', worker_id = id", false),
+    ] {
+        fixture.sql(&format!("update postrider.session set {session}")).await;
+        assert_eq!(unhandled(&fixture, &admin).await.is_none(), is_handled, "{session}");
+    }
+
+    let worker = crate::maintenance::keeper(&fixture).await;
+    worker.maintain().await.unwrap();
+    let alerts = admin.alerts(false).await.unwrap();
+    let expected = "out: jobs have been due for 3 h, but no running process has its mqtt sink open";
+    assert!(alerts.iter().any(|alert| alert.found == expected), "{alerts:?}");
+    worker.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_process_that_cannot_open_a_sink_does_not_count_until_it_can() {
+    let fixture = Fixture::new().await;
+    let taken = Taken::default();
+    let admin = with_old_job(&fixture, &taken).await;
+    let settings = |json: &str| {
+        format!(
+            "update postrider.subscription set settings = '{json}' where name = 'out';
+             update postrider.routing set version = version + 1"
+        )
+    };
+    fixture.sql(&settings("{}")).await;
+
+    let engine = fixture.engine().sink(obedient(&taken)).master_keys(keys()).start().await.unwrap();
+    let marked = "select count(*) from postrider.session where cardinality(unopened_sinks) > 0";
+    fixture.wait_count(marked, 1).await;
+    // A process of a fleet has a second session in each database, which opens no sink.
+    let second = "insert into postrider.session
+          (id, name, host, version, runs_relay, started_at, expires_at, sinks)
+        select gen_random_uuid(), name, host, version, false, now(), now() + '1 day', sinks
+        from postrider.session";
+    fixture.sql(second).await;
+    assert!(unhandled(&fixture, &admin).await.is_some());
+
+    fixture.sql("delete from postrider.job").await;
+    fixture.sql(&settings(r#"{"place": "first"}"#)).await;
+    fixture.wait_count(marked, 0).await;
+    engine.shutdown().await;
+}
+
+#[tokio::test]
+async fn an_app_names_the_subscriptions_of_others_that_it_delivers_for() {
+    let fixture = Fixture::new().await;
+    let taken = Taken::default();
+    admin(&fixture, &taken).await.create_subscription(&to("audit", "first")).await.unwrap();
+
+    let app = fixture.engine().sink(obedient(&taken)).master_keys(keys()).forward(to("own", "x"));
+    let lines = logged("also delivers", async { app.declare_only().await.unwrap() }).await;
+    assert!(matches!(&lines[..], [line] if line.contains("`audit`")), "{lines:?}");
 }

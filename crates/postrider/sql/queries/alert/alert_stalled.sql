@@ -59,7 +59,8 @@ unhandled as materialized (
 
 -- The sessions that are live or ended recently, which tell when a handler last ran.
 recent as materialized (
-  select o.id, least(o.ended_at, o.expires_at) as ran_until
+  select o.id, o.name, o.host, o.version, o.sinks, o.unopened_sinks,
+    least(o.ended_at, o.expires_at) as ran_until
   from {schema}.session o
   where (o.version <> 'pull' or o.worker_id = o.id)
     and least(o.ended_at, o.expires_at) > (select at from moment)
@@ -189,14 +190,15 @@ select t.stall, t.name, t.sink, t.job_id, t.error,
         from {schema}.subscription s, recent o
         where s.name = case t.sink when 'webhook' then 'webhook.delivery' else t.name end
           and s.deleted_at is null
-          and (
-            s.sink not in ('handler', 'pull', 'webhook')
-            or (
-              select true
-              from {schema}.registration r
-              where r.session_id = o.id and r.subscription_id = s.id
-            )
-          )
+          and case
+            when s.sink in ('handler', 'pull', 'webhook')
+              then (
+                select true
+                from {schema}.registration r
+                where r.session_id = o.id and r.subscription_id = s.id
+              )
+            else {has_sink_open(session => o, subscription => s)}
+          end
       )
   end as unhandled_ms
 from stalled t

@@ -32,6 +32,7 @@ served as (
   cross join unnest(o.sinks) k(sink)
   join {schema}.subscription s
     on coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) = k.sink
+  where (s.id = any(o.unopened_sinks)) is not true
   union
   select o.id, s.id
   from asked o

@@ -3,7 +3,7 @@
 //! Consumers follow the stored settings: every change increments the routing version, which is
 //! checked when a notification or the poll reports a change. If a sink cannot be opened, because
 //! its settings are invalid or a file is missing, its jobs wait and each new attempt to open it
-//! logs a warning.
+//! logs a warning. The session then does not count as handling that subscription.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -38,6 +38,8 @@ pub(crate) struct Sinks {
     connections: Arc<Semaphore>,
     /// By subscription.
     open: HashMap<i32, OpenSink>,
+    /// The subscriptions whose sinks failed to open, as the session's row has them.
+    unopened: Vec<i32>,
     /// The handlers of subscriptions that have since been given a sink, which may be undone.
     displaced: Dispatchers,
     /// The routing version that `open` reflects.
@@ -84,6 +86,7 @@ impl Sinks {
             types,
             connections: Arc::new(Semaphore::new(connections)),
             open: HashMap::new(),
+            unopened: Vec::new(),
             displaced: Dispatchers::new(),
             version: None,
             retry_at: None,
@@ -120,28 +123,28 @@ impl Sinks {
         let version = self.store.routing_version().await?;
         let is_current = self.version == Some(version) && !must_retry;
         if !is_current {
-            let is_all_open = self.reload(dispatchers, queues).await?;
+            self.reload(dispatchers, queues).await?;
             self.version = Some(version);
-            self.retry_at = (!is_all_open).then(|| Instant::now() + OPEN_AGAIN);
+            self.retry_at = (!self.unopened.is_empty()).then(|| Instant::now() + OPEN_AGAIN);
         }
 
         self.checked_at = Some(Instant::now());
         Ok(!is_current)
     }
 
-    /// Opens, closes and replaces sinks to match the subscriptions. Returns whether all opened.
+    /// Opens, closes and replaces sinks to match the subscriptions.
     async fn reload(
         &mut self,
         dispatchers: &mut Dispatchers,
         queues: &mut Queues,
-    ) -> Result<bool, Error> {
+    ) -> Result<(), Error> {
         let stored = self.store.subscriptions().await?;
 
         let mut open_before = std::mem::take(&mut self.open);
         dispatchers.retain(|id, _| !open_before.contains_key(id));
         dispatchers.append(&mut self.displaced);
 
-        let mut is_all_open = true;
+        let mut unopened = Vec::new();
         for (id, declared) in stored.into_iter().map(|stored| (stored.id, stored.declared)) {
             let sink_type = self.types.iter().find(|sink_type| sink_type.kind == declared.sink);
             let Some(sink_type) = sink_type else { continue };
@@ -155,7 +158,7 @@ impl Sinks {
                         warn, cause = format!("{subscription} {error}"),
                         subscription, %error, "cannot open the sink; jobs wait"
                     );
-                    is_all_open = false;
+                    unopened.push(id);
                     continue;
                 }
             };
@@ -181,7 +184,11 @@ impl Sinks {
             let open: Vec<i32> = self.open.keys().copied().collect();
             self.store.register_sinks(self.session, &open, &[]).await?;
         }
-        Ok(is_all_open)
+        if unopened != self.unopened {
+            self.store.note_unopened_sinks(self.session, &unopened).await?;
+            self.unopened = unopened;
+        }
+        Ok(())
     }
 
     /// Opens a subscription's sink.
