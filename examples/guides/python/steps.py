@@ -42,12 +42,6 @@ def reward(job: Job[Order]) -> None:
         # [end transaction]
 
 
-@app.job("order.pack")
-def pack(job: Job[Order]) -> None:
-    for _ in range(2):
-        job.step("pack", lambda: None)
-
-
 carrier_errors = [ConnectionError("the carrier does not answer")]
 
 

@@ -47,13 +47,6 @@ async fn reward(job: Job<Order>) -> Result<(), HandlerError> {
 }
 // [end transaction]
 
-async fn pack(job: Job<Order>) -> Result<(), HandlerError> {
-    for _ in 0..2 {
-        job.steps().run("pack", async { Ok(()) }).await?;
-    }
-    Ok(())
-}
-
 fn builder() -> Result<EngineBuilder> {
     // [start workflow]
     let builder = Engine::builder(database()?).strict(true);
@@ -62,7 +55,7 @@ fn builder() -> Result<EngineBuilder> {
     // [start transaction]
     let builder = builder.handle(Kind::named("order.reward")?, reward);
     // [end transaction]
-    Ok(builder.handle(Kind::named("order.pack")?, pack))
+    Ok(builder)
 }
 
 static IS_CARRIER_DOWN: AtomicBool = AtomicBool::new(true);

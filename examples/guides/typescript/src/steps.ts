@@ -34,10 +34,6 @@ app.job<Order>("order.reward", async (job) => {
 });
 // [end transaction]
 
-app.job("order.pack", async (job) => {
-  for (const item of ["tea", "cup"]) await job.step("pack", () => item);
-});
-
 const carrierErrors = [new Error("the carrier does not answer")];
 
 async function chargeCard(order: number, _key: string) {

@@ -3,7 +3,6 @@ package guides;
 import java.io.IOException;
 import java.sql.Connection;
 import java.time.Duration;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -55,11 +54,7 @@ final class StepsGuide {
 		});
 		// [end transaction]
 
-		return worker.job(JobKind.of("order.pack", Order.class), job -> {
-			for (String item : List.of("tea", "cup")) {
-				job.step("pack", String.class, () -> item);
-			}
-		});
+		return worker;
 	}
 
 	static String chargeCard(long order, UUID key) {
