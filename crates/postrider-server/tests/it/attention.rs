@@ -163,7 +163,8 @@ async fn the_commands_and_the_api_report_and_change_the_same_jobs() {
     assert_eq!(get("/v1/jobs?error=timed").await["items"][0]["id"], 4);
     assert_eq!(run("jobs list --arguments 3 --json").await.json()["items"][0]["id"], 3);
     run("jobs bulk retry --id 1,2").await.says("2 jobs");
-    served.program.run(&["jobs", "bulk", "purge", "--id", "3", "--dry-run"]).await.code(2);
+    run("jobs bulk purge --id 3,99 --dry-run").await.says("purge would change 1 job");
+    assert_eq!(served.program.count(DISCARDED).await, 4);
     served.post("/v1/jobs/bulk/ids", "", &json!({ "action": "purge", "ids": [3] })).await;
     assert_eq!(served.program.count(DISCARDED).await, 3);
 }

@@ -138,6 +138,30 @@ impl Admin {
         action: BulkAction,
         ids: &[i64],
     ) -> Result<BulkDone, Error> {
+        let done = self.one_by_one(action, ids, false).await?;
+
+        self.store.measure_backlogs_unattended().await;
+        if done.jobs > 0 && matches!(action, BulkAction::Retry | BulkAction::Move { .. }) {
+            self.store.notify("due").await?;
+        }
+        Ok(done)
+    }
+
+    /// Counts the jobs that [`Admin::change_jobs_by_id`] would change.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] for too many ids.
+    pub async fn preview_jobs_by_id(&self, action: BulkAction, ids: &[i64]) -> Result<i64, Error> {
+        Ok(self.one_by_one(action, ids, true).await?.jobs)
+    }
+
+    /// Applies an action to each of these jobs, or with `dry_run` only counts.
+    async fn one_by_one(
+        &self,
+        action: BulkAction,
+        ids: &[i64],
+        dry_run: bool,
+    ) -> Result<BulkDone, Error> {
         if ids.len() > IDS_MAX {
             let message = format!("at most {IDS_MAX} jobs at a time; select more with a filter");
             return Err(Invalid::new("ids", message).into());
@@ -156,15 +180,10 @@ impl Admin {
             }
             for id in &ids {
                 let range = IdRange { is_by_id: true, ..IdRange::only(*id) };
-                let chunk = store.bulk(table, action, false, &any, &states, range).await?;
+                let chunk = store.bulk(table, action, dry_run, &any, &states, range).await?;
                 done.jobs += chunk.changed;
                 done.left += i64::from(!chunk.left.is_empty());
             }
-        }
-
-        self.store.measure_backlogs_unattended().await;
-        if done.jobs > 0 && matches!(action, BulkAction::Retry | BulkAction::Move { .. }) {
-            self.store.notify("due").await?;
         }
         Ok(done)
     }

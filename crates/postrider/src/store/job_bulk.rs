@@ -88,7 +88,7 @@ impl Store {
             states: &states,
         };
         let rows = if only_counts {
-            self.query(counting(jobs, action, job_selection)).await?
+            self.query(counting(jobs, action, job_selection, &ids.is_by_id)).await?
         } else {
             self.change_chunk(jobs, &action, job_selection, ids.is_by_id).await?
         };
@@ -161,7 +161,7 @@ impl Store {
             (Jobs::Finished, BulkAction::Purge) => {
                 self.query(sql::BulkPurge { job_selection }).await
             }
-            _ => self.query(counting(jobs, *action, job_selection)).await,
+            _ => self.query(counting(jobs, *action, job_selection, &is_by_id)).await,
         }
     }
 
@@ -183,9 +183,16 @@ impl Store {
 }
 
 /// Returns the statement that counts the jobs which an action would change.
-fn counting(jobs: Jobs, action: BulkAction, job_selection: sql::JobSelection<'_>) -> Query<'_> {
+fn counting<'a>(
+    jobs: Jobs,
+    action: BulkAction,
+    job_selection: sql::JobSelection<'a>,
+    is_by_id: &'a bool,
+) -> Query<'a> {
     match (jobs, action) {
-        (Jobs::Finished, BulkAction::Retry) => sql::BulkCountRetryable { job_selection }.into(),
+        (Jobs::Finished, BulkAction::Retry) => {
+            sql::BulkCountRetryable { job_selection, is_by_id }.into()
+        }
         (Jobs::Finished, _) => sql::BulkCountFinished { job_selection }.into(),
         (Jobs::Unfinished, _) => sql::BulkCountUnfinished { job_selection }.into(),
     }

@@ -107,6 +107,7 @@ async fn only_a_search_for_its_whole_error_retries_an_expired_job_with_a_warning
 
     let search = |text: &str| JobSelection { error: Some(text.into()), ..JobSelection::default() };
     assert_eq!(admin.preview_jobs(BulkAction::Retry, &search("expired"), |_| {}).await.unwrap(), 0);
+    assert_eq!(admin.preview_jobs_by_id(BulkAction::Retry, &[1, 2]).await.unwrap(), 1);
 
     let selection = search("Expired before it started");
     let warning = admin.bulk_retry_warning(&selection).await.unwrap().unwrap();

@@ -98,8 +98,7 @@ pub(in crate::cli) struct Selection {
     before: Option<OffsetDateTime>,
     /// Only these jobs, instead of filters: up to 200 ids, separated by commas.
     #[arg(long = "id", value_name = "ID", value_delimiter = ',', value_parser = super::parse_id)]
-    #[arg(conflicts_with_all = ["states", "subscription", "tenant", "error", "before"])]
-    #[arg(conflicts_with_all = ["all", "dry_run"])]
+    #[arg(conflicts_with_all = ["states", "subscription", "tenant", "error", "before", "all"])]
     ids: Vec<i64>,
     /// Select all jobs. Required if no filter is given.
     #[arg(long)]
@@ -184,13 +183,16 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
         bar.set_position(u64::try_from(progress.looked_up_to).unwrap_or(0));
         bar.set_message(format!("{} jobs", progress.jobs));
     };
-    let done = if dry_run {
-        admin.preview_jobs(action, &selection, show).await.map(|jobs| (jobs, 0))
-    } else if ids.is_empty() {
-        let done = admin.change_jobs(action, &selection, |at, _| show(at)).await;
-        done.map(|done| (done.jobs, done.left))
-    } else {
-        admin.change_jobs_by_id(action, &ids).await.map(|done| (done.jobs, done.left))
+    let done = match (dry_run, ids.is_empty()) {
+        (true, true) => admin.preview_jobs(action, &selection, show).await.map(|jobs| (jobs, 0)),
+        (true, false) => admin.preview_jobs_by_id(action, &ids).await.map(|jobs| (jobs, 0)),
+        (false, true) => {
+            let done = admin.change_jobs(action, &selection, |at, _| show(at)).await;
+            done.map(|done| (done.jobs, done.left))
+        }
+        (false, false) => {
+            admin.change_jobs_by_id(action, &ids).await.map(|done| (done.jobs, done.left))
+        }
     };
     bar.finish_and_clear();
 
