@@ -104,6 +104,19 @@ async fn the_end_of_a_job_can_be_waited_for() {
 }
 
 #[tokio::test]
+async fn a_job_that_is_cancelled_before_any_attempt_has_no_last_error() {
+    let program = Program::migrated().await;
+    program.ok(&["jobs", "declare", "report"]).await;
+    let mut waits = program.start(&["jobs", "enqueue", "report", "--wait", "60"]);
+    program.wait_for_count("it is there", "select count(*) from postrider.job", 1).await;
+    program.ok(&["jobs", "cancel", "1"]).await;
+
+    let said = waits.wait_for("job 1 was cancelled").await;
+    assert!(said.ends_with("job 1 was cancelled"), "{said}");
+    assert_eq!(waits.exit_code().await, 1);
+}
+
+#[tokio::test]
 async fn a_job_whose_end_cannot_be_waited_for_is_named_all_the_same() {
     let program = Program::migrated().await;
     program.ok(&["jobs", "declare", "report"]).await;

@@ -81,6 +81,9 @@ struct WaitResult {
     output: Option<Box<RawValue>>,
     error: Option<String>,
     reason: Option<EndReason>,
+    /// Whether no attempt has failed, so that `error` only tells of the job's end.
+    #[serde(skip)]
+    never_failed: bool,
 }
 
 impl WaitResult {
@@ -106,11 +109,13 @@ impl WaitResult {
     /// Says how the job has ended, and gives its error as the cause only if it is that.
     fn describe(&self, state: JobState) -> String {
         let (end, is_cause) = match self.reason {
+            Some(EndReason::Cancelled) if self.never_failed => return state.as_str().to_owned(),
+            Some(EndReason::Skipped) if self.never_failed => return "skipped".to_owned(),
             Some(EndReason::Skipped) => ("skipped", false),
             Some(EndReason::Replaced | EndReason::Obsolete | EndReason::Moved) => {
                 (state.as_str(), true)
             }
-            _ => (state.as_str(), state == JobState::Discarded),
+            _ => (state.as_str(), state == JobState::Discarded || self.never_failed),
         };
 
         match self.error.as_deref().map(|error| safe(&error_line(error, 500))) {
@@ -178,7 +183,14 @@ async fn wait_for(
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let id = enqueued.job_id();
-    let mut waited = WaitResult { enqueued, ended: None, output: None, error: None, reason: None };
+    let mut waited = WaitResult {
+        enqueued,
+        ended: None,
+        output: None,
+        error: None,
+        reason: None,
+        never_failed: false,
+    };
     let see = format!("see: postrider jobs show {id}");
 
     match admin.await_job(id, wait).await {
@@ -190,6 +202,11 @@ async fn wait_for(
             // The result is known, so it is printed even if the reason cannot be read.
             let reasons = admin.job_reasons(&[id]).await.unwrap_or_default();
             waited.reason = reasons.get(&id).copied();
+            if end.state == JobState::Cancelled
+                && let Ok(Some(job)) = admin.job(id).await
+            {
+                waited.never_failed = job.attempts.iter().all(|attempt| attempt.error.is_none());
+            }
         }
         Ok(Awaited::TimedOut) => {}
         Err(error) => {
@@ -223,6 +240,7 @@ mod tests {
                 output: None,
                 error: error.map(str::to_owned),
                 reason: Some(reason),
+                never_failed: false,
             };
             assert_eq!(result.describe(state), expected);
         }
