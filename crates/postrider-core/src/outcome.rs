@@ -74,19 +74,31 @@ impl Outcome {
 pub struct HandlerError {
     cause: Box<dyn Error + Send + Sync>,
     permanent: bool,
+    delay: Option<Duration>,
 }
 
 impl HandlerError {
     /// Creates an error after which the job runs again after its policy's backoff, while it has
-    /// attempts left. `?` does the same. To choose the delay, return [`Outcome::Snooze`], which
-    /// uses no attempt.
+    /// attempts left. `?` does the same.
     pub fn retry(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
-        Self { cause: cause.into(), permanent: false }
+        Self { cause: cause.into(), permanent: false, delay: None }
+    }
+
+    /// Like [`HandlerError::retry`], with `delay` in place of the backoff, as when a server has
+    /// sent `Retry-After`. It uses an attempt, which [`Outcome::Snooze`] does not.
+    pub fn retry_after(cause: impl Into<Box<dyn Error + Send + Sync>>, delay: Duration) -> Self {
+        Self { delay: Some(delay), ..Self::retry(cause) }
     }
 
     /// Creates an error that retrying cannot fix, so the job is discarded.
     pub fn permanent(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
-        Self { cause: cause.into(), permanent: true }
+        Self { permanent: true, ..Self::retry(cause) }
+    }
+
+    /// The delay that [`HandlerError::retry_after`] has chosen.
+    #[must_use]
+    pub fn delay(&self) -> Option<Duration> {
+        self.delay
     }
 
     /// Whether retrying cannot fix the error.
@@ -152,6 +164,7 @@ impl fmt::Debug for HandlerError {
         f.debug_struct("HandlerError")
             .field("cause", &self.cause)
             .field("permanent", &self.permanent)
+            .field("delay", &self.delay)
             .finish()
     }
 }
@@ -169,6 +182,11 @@ impl fmt::Debug for HandlerError {
 pub trait IntoOutcome {
     /// Turns the value into the outcome of the attempt.
     fn into_outcome(self) -> Outcome;
+
+    /// The delay that replaces the backoff, if the outcome is [`Outcome::Retry`].
+    fn retry_delay(&self) -> Option<Duration> {
+        None
+    }
 }
 
 impl IntoOutcome for () {
@@ -190,6 +208,10 @@ impl<T: IntoOutcome> IntoOutcome for Result<T, HandlerError> {
             Err(error) if error.permanent => Outcome::Discard(error.to_string()),
             Err(error) => Outcome::Retry(error.to_string()),
         }
+    }
+
+    fn retry_delay(&self) -> Option<Duration> {
+        self.as_ref().map_or_else(HandlerError::delay, IntoOutcome::retry_delay)
     }
 }
 

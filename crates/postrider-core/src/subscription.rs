@@ -371,6 +371,8 @@ impl Subscription {
     /// | `postrider-reason` | Its [`EndReason`](crate::EndReason), such as `failed` or `expired` |
     /// | `postrider-error` | The first line of its error, up to 500 characters |
     /// | `postrider-finished-steps` | A JSON array with the names of its finished steps |
+    /// | `postrider-unfinished-steps` | The same for failed or interrupted steps, if any |
+    /// | `postrider-omitted-steps` | How many names did not fit into these arrays, if any |
     ///
     /// The value is kept inside the field `globs`, so assigning that field replaces it too.
     #[must_use]
@@ -388,8 +390,8 @@ impl Subscription {
     /// Records an event of this type when a delivery is cancelled. By default none is recorded.
     ///
     /// The event has the job's payload, and the headers `postrider-cancelled-job` (the job's id),
-    /// `postrider-cancelled-from` (its subscription or kind), `postrider-reason` and
-    /// `postrider-finished-steps` (a JSON array of names).
+    /// `postrider-cancelled-from` (its subscription or kind), `postrider-reason`, and those that
+    /// name its steps, as in [a discard event](Self::discard_event).
     ///
     /// The value is kept inside the field `globs`, so assigning that field replaces it too.
     #[must_use]

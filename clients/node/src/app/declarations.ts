@@ -111,7 +111,7 @@ export interface Policy {
    *
    * The event commits with the discard, and has the job's tenant, key and payload. Its headers are
    * `postrider-discarded-job`, `postrider-discarded-from`, `postrider-reason`, `postrider-error`
-   * and `postrider-finished-steps`.
+   * and those that name its steps, as for `cancelEvent`.
    */
   discardEvent?: string | { name: string };
 
@@ -122,7 +122,7 @@ export interface Policy {
    *
    * The event has the job's tenant, key and payload. Its headers are `postrider-cancelled-job`,
    * `postrider-cancelled-from`, `postrider-reason` and `postrider-finished-steps`, which is a JSON
-   * array of step names.
+   * array of step names. `postrider-unfinished-steps` has those that failed or were interrupted.
    */
   cancelEvent?: string | { name: string };
 

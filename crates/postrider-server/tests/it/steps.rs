@@ -400,3 +400,38 @@ async fn what_a_job_has_completed_without_is_shown_wherever_the_job_is() {
     let page = served.get("/jobs/1", "").await.text().await.unwrap();
     assert!(page.contains("completed without its step") && page.contains("pass it to"), "{page}");
 }
+
+#[tokio::test]
+async fn a_version_that_has_ended_warns_of_its_discarded_jobs_until_they_are_purged() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    let program = &served.program;
+    worker.step("charge", json!(1)).await;
+    worker
+        .end(program, json!({ "type": "failed", "id": 1, "error": "no", "permanent": true }))
+        .await;
+
+    let ended = ["jobs", "versions", "fulfil", "--ended", "1"];
+    program.ok(&ended).await.complains("version 1 or a lower one began 1 discarded job");
+    program.ok(&["jobs", "bulk", "purge", "--id", "1"]).await;
+    assert_eq!(program.ok(&ended).await.err, "");
+}
+
+#[tokio::test]
+async fn branches_of_a_race_are_warned_if_they_share_a_transaction() {
+    let (_served, mut worker) = Worker::start(json!({})).await;
+    worker.ask(json!({ "type": "race", "name": "r", "branches": ["a", "b", "c"] }), "run").await;
+
+    for (name, transaction) in [("a", "7"), ("b", "8"), ("c", "7")] {
+        worker
+            .ask(json!({ "type": "step", "name": name, "race": "r", "branch": name }), "run")
+            .await;
+        worker
+            .ask(json!({ "type": "write", "name": name, "transaction": transaction }), "run")
+            .await;
+    }
+
+    let warnings =
+        Vec::from_iter(worker.engine.out().into_iter().filter(|it| it.contains("shares")));
+    let expected = "step `c`: shares a transaction with `a`";
+    assert!(warnings.len() == 1 && warnings[0].contains(expected), "{warnings:?}");
+}

@@ -36,6 +36,27 @@ begin
 end
 $$;
 
+-- Returns the unfinished jobs of a debounced job's key that have older arguments.
+create or replace function {schema}.predecessors_of(job_id bigint) returns bigint[]
+  language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  own {schema}.job;
+  others bigint[];
+begin
+  select * into own from {schema}.job j where j.id = job_id;
+  others := {schema}.jobs_of_same_key(own);
+
+  -- A job that is merely scheduled is no predecessor, and one behind this in its lane could not end.
+  return array(
+    select j.id from {schema}.job j
+    where j.id = any(others) and (j.debounced_at is not null or j.state = 'running' or j.attempt > 0
+        or {schema}.unique_state(j.id, j.state) <> 'pending')
+      and (j.lane_id = own.lane_id and j.place > own.place) is not true
+      and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id));
+end
+$$;
+
 -- Returns how long to put off a running debounced job, or null if its handler may be called.
 --
 -- An older job that is pending and has no steps is cancelled instead, without a cancel event. A
@@ -52,15 +73,7 @@ declare
 begin
   perform {schema}.check_lease(job_id, token);
   select * into own from {schema}.job j where j.id = job_id;
-  others := {schema}.jobs_of_same_key(own);
-
-  -- A job that is merely scheduled is no predecessor, and one behind this in its lane could not end.
-  others := array(
-    select j.id from {schema}.job j
-    where j.id = any(others) and (j.debounced_at is not null or j.state = 'running' or j.attempt > 0
-        or {schema}.unique_state(j.id, j.state) <> 'pending')
-      and (j.lane_id = own.lane_id and j.place > own.place) is not true
-      and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id));
+  others := {schema}.predecessors_of(job_id);
 
   for replaced in
     select j.id from {schema}.job j

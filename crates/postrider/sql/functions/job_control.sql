@@ -149,19 +149,45 @@ begin
 end
 $$;
 
--- Returns a JSON array with the names of a job's finished steps, cut to fit into an event's
--- headers.
-create or replace function {schema}.finished_step_names(job_id bigint) returns text
+drop function if exists {schema}.finished_step_names(bigint);
+
+-- Returns the headers of an end event that name the job's steps. They are cut to fit into the
+-- event's headers, beginning with the last unfinished step, and then say how many are missing.
+create or replace function {schema}.step_headers(job_id bigint) returns jsonb
   language plpgsql stable as $$
 begin
-  return to_json(array(
-    select n.name from (
-      select s.name, sum(octet_length(to_json(to_json(s.name)::text)::text))
-        over (order by s.finished_at, s.name) as bytes
-      from {schema}.job_step s
-      where s.job_id = finished_step_names.job_id and s.name <> '' and s.finished_at is not null
-        and (s.kind is null or coalesce(s.failures, 0) = 0)) n
-    where n.bytes <= 5000 order by n.bytes))::text;
+  return (
+    with stored as (
+      select s.name::text collate "default" as name, s.kind, s.finished_at,
+        s.finished_at is not null and (s.kind is null or coalesce(s.failures, 0) = 0) as is_finished
+      from {schema}.job_step s where s.job_id = step_headers.job_id and s.name <> ''
+    ),
+    -- The beginning of a step is not stored, so only the reports of attempts know most of these.
+    unfinished as (
+      (select jsonb_array_elements_text(a.report -> 'unfinished') as name
+       from {schema}.job_attempt a where a.job_id = step_headers.job_id
+       union
+       select s.name from stored s where s.kind = 'failure')
+      except
+      select s.name from stored s where s.is_finished
+    ),
+    named as (
+      select n.name, n.finished_at is not null as is_finished,
+        sum(octet_length(to_json(to_json(n.name)::text)::text))
+          over (order by n.finished_at, n.name collate "C") as bytes
+      from (
+        select s.name, s.finished_at from stored s where s.is_finished
+        union all
+        select u.name, null from unfinished u) n
+    )
+    select jsonb_strip_nulls(jsonb_build_object(
+      'postrider-finished-steps', to_json(array(
+        select n.name from named n where n.is_finished and n.bytes <= 5000 order by n.bytes))::text,
+      'postrider-unfinished-steps', to_json(nullif(array(
+        select n.name from named n where not n.is_finished and n.bytes <= 5000 order by n.bytes),
+        '{}'))::text,
+      'postrider-omitted-steps',
+        (select nullif(count(*), 0) from named n where n.bytes > 5000)::text)));
 end
 $$;
 
@@ -180,8 +206,8 @@ begin
     'postrider-discarded-job', job_id::text,
     'postrider-discarded-from', handled_by,
     'postrider-error', btrim(regexp_replace(
-      left(split_part(error, E'\n', 1), 500), E'[\\u0001-\\u001f\\u007f-\\u009f]', ' ', 'g')),
-    'postrider-finished-steps', {schema}.finished_step_names(job_id));
+      left(split_part(error, E'\n', 1), 500), E'[\\u0001-\\u001f\\u007f-\\u009f]', ' ', 'g')))
+    || {schema}.step_headers(job_id);
 end
 $$;
 
@@ -217,8 +243,7 @@ begin
     jsonb_build_object('postrider-reason', {reason_of(job => j)}) || case when is_cancelled
       then jsonb_build_object(
         'postrider-cancelled-job', j.id::text,
-        'postrider-cancelled-from', s.name,
-        'postrider-finished-steps', {schema}.finished_step_names(j.id))
+        'postrider-cancelled-from', s.name) || {schema}.step_headers(j.id)
       else {schema}.discard_headers(j.id, s.name, j.last_error) end);
 
   insert into {schema}.job_step as p

@@ -33,6 +33,41 @@ begin
 end
 $$;
 
+-- Notes in `since` when a step that has just failed is due for its next attempt.
+create or replace function {schema}.delay_step(
+  job_id bigint, token bigint, name text, at timestamptz)
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  perform {schema}.check_lease(job_id, token);
+  update {schema}.job_step s set since = at
+    where s.job_id = delay_step.job_id and s.name = delay_step.name and s.kind = 'failure';
+end
+$$;
+
+-- Returns whether a step or a wait has become due since a job's last run. If none has, an operator
+-- has made the job due, and so means to end the backoff of its steps.
+create or replace function {schema}.has_due_step(job_id bigint, at timestamptz) returns boolean
+  language plpgsql stable security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  last_run record;
+begin
+  select max(a.started_at) as started_at, max(a.finished_at) as finished_at into last_run
+    from {schema}.job_attempt a where a.job_id = has_due_step.job_id;
+
+  return exists (
+    select from {schema}.job_step s
+    where s.job_id = has_due_step.job_id and s.name <> '' and case
+      -- The engine that wakes a job finishes its wait, or closes its condition.
+      when s.finished_at is not null then s.finished_at > last_run.finished_at
+      when s.kind = 'condition' and s.subject_hash is null then true
+      when s.kind = 'failure' then s.since between last_run.started_at and at
+      else s.due_at between last_run.started_at and at
+    end);
+end
+$$;
+
 -- Notes that a handler has gone on after the failures of these steps.
 create or replace function {schema}.handle_failures(job_id bigint, token bigint, names text[])
   returns void language plpgsql security definer

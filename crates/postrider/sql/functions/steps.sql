@@ -95,8 +95,8 @@ begin
     set finished_at = at, bytes = size, output = store_step.output,
       output_text = store_step.output_text, lease_token = token, subject_hash = null,
       -- Only a condition keeps these; without a row, they become null.
-      (kind, due_at, type, selection, subject) = (
-        select s.kind, s.due_at, s.type, s.selection, s.subject where s.kind = 'condition')
+      (kind, due_at, type, selection, subject, since) = (
+        select s.kind, s.due_at, s.type, s.selection, s.subject, s.since where s.kind = 'condition')
     where s.job_id = store_step.job_id and s.name = store_step.name and s.finished_at is null
       and s.kind is distinct from 'children';
   if not found then

@@ -68,6 +68,8 @@ begin
       select job_id, name, rank() over (partition by job_id order by due_at) as place
       from {schema}.job_step where finished_at is null and kind is distinct from 'failure') w
     where (s.job_id, s.name) = (w.job_id, w.name);
+  update {schema}.job_step set since = greatest(since - span, clock_timestamp())
+    where kind = 'failure' and since > now();
   update {schema}.lane_call set due_at = due_at - span;
   update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span;
   update {schema}.fanout_failure set retry_at = retry_at - span;

@@ -48,6 +48,34 @@ begin
 end
 $$;
 
+-- Returns the jobs of the first 10,000 waits that wait in vain, because an event with the awaited
+-- type and subject has no tenant.
+create or replace function {schema}.jobs_missing_tenant() returns setof bigint
+  language plpgsql stable security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  w {schema}.job_step;
+  streams bigint[];
+begin
+  for w in
+    select * from {schema}.job_step s where s.subject_hash is not null and s.finished_at is null
+    order by s.subject_hash limit 10000
+  loop
+    continue when w.kind = 'children' or {schema}.hears_tenant(w, '');
+
+    w.tenant := '';
+    streams := {schema}.wait_streams(w);
+    if exists (
+        select from {schema}.listed_event x
+        where x.subject_hash = any(streams) and x.seq > 0
+          and x.occurred_at >= coalesce(w.since, '-infinity'))
+      and exists (select from {schema}.job j where j.id = w.job_id) then
+      return next w.job_id;
+    end if;
+  end loop;
+end
+$$;
+
 -- Returns the open conditions of some jobs, or else of the first 10,000 waits, that no known source
 -- will wake: no watch records their subject, and nothing else has recorded their types among the
 -- newest 10,000 events. `template` is the subject of a watch that has the right type.

@@ -351,6 +351,7 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
     }
 
     findings.extend(waits::findings(&admin.store.stalls(true).await?));
+    findings.extend(waits::missing_tenant(&admin.store.jobs_missing_tenant().await?));
     findings.extend(waits::unwatched(&admin.store.unwatched_conditions(None).await?));
     findings.extend(unseen_steps::completed_without(admin).await?);
     findings.extend(apps::dropped(&admin.store.dropped_declarations().await?));

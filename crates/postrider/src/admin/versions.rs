@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Admin;
+use crate::model::count::Count;
 use crate::model::difference::VersionInUse;
 use crate::store::{HeldJobs, StoredSubscription};
 use crate::{Error, ErrorKind};
@@ -44,6 +45,16 @@ impl Admin {
         let mut versions = Vec::from_iter(named);
         versions.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(versions)
+    }
+
+    /// Counts the discarded jobs of a kind or subscription whose steps `version` or a lower one
+    /// began, so that their retry would need its code. It reads the newest 10,000.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] if nothing has that name.
+    pub async fn discarded_of_version(&self, name: &str, version: u32) -> Result<Count, Error> {
+        let id = id_of(&self.store.subscriptions().await?, name)?;
+        self.store.discarded_of_version(id, i32::try_from(version).unwrap_or(i32::MAX)).await
     }
 
     /// Lets a held job go on in spite of its difference, which may repeat finished work. Returns

@@ -33,6 +33,7 @@ mod handler_span;
 mod job;
 mod lease_guard;
 mod log_writer;
+mod overlaps;
 pub(super) mod pipe;
 pub(super) mod pull;
 mod race;

@@ -54,6 +54,11 @@ impl Store {
         Ok(delay.map(|delay| std::time::Duration::from_micros(delay.unsigned_abs())))
     }
 
+    /// Returns an unfinished job of a debounced job's key that has older arguments.
+    pub(crate) async fn predecessor_of(&self, job_id: i64) -> Result<Option<i64>, Error> {
+        Ok(self.only_row(sql::JobOverlap { job_id: &job_id }).await?.try_get("id")?)
+    }
+
     /// The arguments of enqueued jobs, except larger ones.
     pub(crate) async fn job_arguments(
         &self,

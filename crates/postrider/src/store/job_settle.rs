@@ -96,6 +96,15 @@ impl Splits {
 }
 
 impl Store {
+    /// Returns one of these jobs whose lock somebody waits for, and the backend that holds it.
+    pub(crate) async fn contended_job(
+        &self,
+        jobs: &[i64],
+    ) -> Result<Option<(i64, Option<i32>)>, Error> {
+        let rows = self.query(sql::SettleContended { ids: &jobs }).await?;
+        rows.first().map(|row| Ok((row.try_get("id")?, row.try_get("pid")?))).transpose()
+    }
+
     /// Completes jobs, frees their `lanes`, and deletes the leases in `over` that are now empty.
     pub(crate) async fn settle_completed(
         &self,

@@ -58,6 +58,8 @@ pub(crate) struct StoredSteps {
     pub(crate) finished: Vec<FinishedStep>,
     /// In the order of their deadlines.
     pub(crate) open: Vec<OpenWait>,
+    /// The failed steps that are not due yet, with the rest of their backoff.
+    pub(crate) backoffs: Vec<(String, Duration)>,
     pub(crate) record: StoredRecord,
     pub(crate) is_job_cancelled: bool,
 }
@@ -133,6 +135,8 @@ impl Store {
                 steps.record.differences = differences(&row);
                 steps.record.is_held = row.try_get("is_held")?;
                 steps.is_job_cancelled = row.try_get("is_cancelled")?;
+            } else if let Some(left) = row.try_get::<_, Option<i64>>("backoff_us")? {
+                steps.backoffs.push((name, Duration::from_micros(left.unsigned_abs())));
             } else if row.try_get("is_open")? {
                 steps.open.push(OpenWait { name, is_sleep: row.try_get("is_sleep")? });
             } else {

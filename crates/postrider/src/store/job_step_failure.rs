@@ -55,6 +55,22 @@ impl Store {
         Ok(Some(StepAttempts { used, is_final: row.try_get("is_final")? }))
     }
 
+    /// Notes when a step that has just failed is due for its next attempt.
+    pub(crate) async fn delay_step(
+        &self,
+        job: JobLease,
+        name: &str,
+        delay: Duration,
+    ) -> Result<(), Error> {
+        let query = sql::StepDelay {
+            job_id: &job.job_id,
+            token: &job.token,
+            name: &name,
+            delay_us: &micros(delay),
+        };
+        self.query(query).await.map(drop)
+    }
+
     /// Notes that the handler has gone on after these steps failed, so a retry keeps the failures.
     pub(crate) async fn handle_failures(
         &self,

@@ -9,6 +9,7 @@ use tokio_postgres::types::Json;
 use super::job_claim::policy;
 use super::lease::{claimed_with, found};
 use super::{ClaimedJob, Store};
+use crate::model::count::{COUNT_MAX, Count};
 use crate::model::difference::{Difference, Outline, RecordChanges, Versions};
 use crate::sql;
 use crate::{Error, JobLease};
@@ -152,6 +153,21 @@ impl Store {
             });
         }
         Ok((jobs, last_id))
+    }
+
+    /// Counts a subscription's discarded jobs that this version or a lower one began.
+    pub(crate) async fn discarded_of_version(
+        &self,
+        subscription_id: i32,
+        version: i32,
+    ) -> Result<Count, Error> {
+        let query = sql::RecordCountDiscarded {
+            subscription_id: &subscription_id,
+            version: &version,
+            jobs_max: &COUNT_MAX,
+        };
+        let row = self.only_row(query).await?;
+        Ok(Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?))
     }
 
     /// Reads a job as its next claim would, but without a lease. `None` if it has ended.

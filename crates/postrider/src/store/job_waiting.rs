@@ -30,6 +30,12 @@ impl Store {
         self.query(sql::ConditionsUnwatched { job_ids: &job_ids }).await?.iter().map(read).collect()
     }
 
+    /// The jobs, among a sample of the waiting ones, whose awaited event has no tenant.
+    pub(crate) async fn jobs_missing_tenant(&self) -> Result<Vec<i64>, Error> {
+        let rows = self.query(sql::WaitsMissingTenant).await?;
+        rows.iter().map(|row| Ok(row.try_get("id")?)).collect()
+    }
+
     /// What each of these jobs is waiting for. Omits jobs that are not pending.
     pub(crate) async fn waiting(&self, jobs: &[i64]) -> Result<HashMap<i64, Waiting>, Error> {
         let rows = self.query(sql::JobWaiting { ids: &jobs }).await?;

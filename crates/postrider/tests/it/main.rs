@@ -79,6 +79,7 @@ mod leases;
 mod limits;
 mod listener;
 mod lock_contention;
+mod logged;
 mod lost_claims;
 mod lost_partition;
 mod maintenance;

@@ -18,6 +18,7 @@ mod stored;
 mod subjects;
 mod versions;
 mod waits;
+mod warnings;
 
 use std::future::Future;
 use std::time::Duration;

@@ -112,8 +112,8 @@ class Policy(TypedDict, total=False):
     Subscribe to it to compensate for work that has failed for good. The event commits with the
     discard, and has the job's tenant, key and payload. Its headers are `postrider-discarded-job`
     with the job's id, `postrider-discarded-from` with the kind or subscription, `postrider-reason`
-    with `JobStatus.reason`, `postrider-error` with the error's first line, and
-    `postrider-finished-steps` with a JSON array of step names.
+    with `JobStatus.reason`, `postrider-error` with the error's first line, and those that name its
+    steps, as for `cancel_event`.
     """
     cancel_event: EventType[Any] | str
     """The type of an event to record when a job is cancelled; none by default.
@@ -121,7 +121,8 @@ class Policy(TypedDict, total=False):
     A cancelled job does not run again, so undo its steps in a subscriber of this type. The event
     has the job's tenant, key and payload. Its headers are `postrider-cancelled-job` with the job's
     id, `postrider-cancelled-from` with the kind or subscription, `postrider-reason`, and
-    `postrider-finished-steps` with a JSON array of step names.
+    `postrider-finished-steps` with a JSON array of step names. `postrider-unfinished-steps` has
+    those that failed or were interrupted.
     """
     version: int
     """The version of this declaration; 1 by default. A lower one never overwrites a higher one.

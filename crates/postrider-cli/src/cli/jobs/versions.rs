@@ -13,7 +13,7 @@ use crate::cli::output::{Output, Table};
 
 pub(super) const VERSIONS_HELP: &str = "\
 BEGUN counts the unfinished jobs whose steps that version began. Once it is 0,
-the code for them can go, unless you will retry a discarded job of that version.
+the code for them can go. --ended also warns of that version's discarded jobs.
 NEED counts those that no lower version may take, as after a rollback.
 
 Examples:
@@ -53,10 +53,21 @@ pub(in crate::cli) struct AllowArgs {
 }
 
 pub(super) async fn versions(args: VersionsArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let versions = context.admin().await?.versions_in_use(args.name.as_deref()).await?;
+    let admin = context.admin().await?;
+    let versions = admin.versions_in_use(args.name.as_deref()).await?;
     context.output.print(&versions, |versions| render(versions, context.output))?;
 
-    let Some(ended) = args.ended else { return Ok(ExitCode::SUCCESS) };
+    let Some((name, ended)) = args.name.zip(args.ended) else { return Ok(ExitCode::SUCCESS) };
+    let discarded = admin.discarded_of_version(&name, ended).await?;
+    if discarded.at_least > 0 {
+        eprintln!(
+            "warning: version {ended} or a lower one began {}{}, which a retry would continue; \
+             retry or purge such jobs before you remove their code",
+            if discarded.exact { "" } else { "at least " },
+            jobs(discarded.at_least, "discarded")
+        );
+    }
+
     let old = versions.iter().filter(|row| row.version.unsigned_abs() <= ended);
     match old.map(|row| row.begun).sum() {
         0 => Ok(ExitCode::SUCCESS),

@@ -2,6 +2,8 @@
 -- or with its error. Its open waits follow, in the order of their deadlines. The row without a name
 -- is the job's record. Every row tells whether the job is cancelled.
 --
+-- A failed step with attempts left has a row only if this run must leave it to its backoff.
+--
 -- Parameters:
 --   :job_id   bigint
 --   :token    bigint   of the job's lease
@@ -15,9 +17,14 @@ select s.name::text collate "default" as name,
   (s.kind is not null and s.failures > 0 and s.is_handled is null) is true as is_unhandled,
   s.finished_at is null as is_open,
   s.type is null as is_sleep,
+  case when s.kind = 'failure' and s.finished_at is null
+    then (extract(epoch from s.since - ({now})) * 1000000)::bigint end as backoff_us,
   s.digests, s.highest_version, s.outline, s.differences, s.hold is not null as is_held,
   is_cancelled
 from {schema}.notice_cancellation(:job_id, :token) is_cancelled
 cross join {schema}.load_steps(:job_id, :token, :version) s
-where s.finished_at is not null or s.kind is distinct from 'failure'
+where case
+  when s.finished_at is not null or s.kind is distinct from 'failure' then true
+  when s.since > {now} then {schema}.has_due_step(:job_id, {now})
+end
 order by s.finished_at, s.due_at

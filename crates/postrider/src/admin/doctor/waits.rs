@@ -48,6 +48,19 @@ pub(super) fn findings(stalls: &Stalls) -> Vec<Finding> {
     findings
 }
 
+/// Returns a warning if jobs of a tenant wait for events that were recorded without one.
+pub(super) fn missing_tenant(jobs: &[i64]) -> Option<Finding> {
+    let first = jobs.first()?;
+    let names = short_list(&Vec::from_iter(jobs.iter().map(|id| format!("job {id}"))), ", ");
+
+    let found = format!("not woken, because the awaited event has no tenant: {names}");
+    let advice = format!(
+        "record the event with the job's tenant, or give the wait `without_tenant` and then run: \
+         postrider jobs retry {first}"
+    );
+    Some(Finding::warning("waits", found, advice).number("jobs", jobs.len()))
+}
+
 /// Returns a warning for each type on which conditions wait in vain.
 pub(super) fn unwatched(conditions: &[UnwatchedCondition]) -> Vec<Finding> {
     let mut by_problem = BTreeMap::<_, Vec<String>>::new();

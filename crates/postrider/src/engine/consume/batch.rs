@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::{HandlerError, IntoOutcome as _, Outcome};
+use postrider_core::{HandlerError, Outcome};
 
 use super::call::CallContext;
 use super::delivery::Delivery;
@@ -40,7 +40,7 @@ impl Batch {
     /// # Panics
     /// If there is no such delivery.
     pub fn fail(&self, index: usize, error: HandlerError) {
-        self.end_one(index, Err::<(), _>(error).into_outcome());
+        self.end_one(index, AttemptEnd::of(Err::<(), _>(error)));
     }
 
     /// Postpones the delivery at `index`, without using an attempt.
@@ -48,7 +48,7 @@ impl Batch {
     /// # Panics
     /// If there is no such delivery.
     pub fn snooze(&self, index: usize, delay: Duration) {
-        self.end_one(index, Outcome::Snooze(delay));
+        self.end_one(index, AttemptEnd::Outcome(Outcome::Snooze(delay)));
     }
 
     /// Returns whether the delivery at `index` must be left alone, because an earlier one of its
@@ -61,14 +61,14 @@ impl Batch {
         is_held_back
     }
 
-    fn end_one(&self, index: usize, outcome: Outcome) {
+    fn end_one(&self, index: usize, end: AttemptEnd) {
         let run = self.runs[index];
         let behind =
             (index + 1..self.runs.len()).filter(|at| run.is_some() && self.runs[*at] == run);
 
         self.context.save(|saved| {
             if !saved.is_unstarted(index) {
-                saved.set_own_end(index, AttemptEnd::Outcome(outcome));
+                saved.set_own_end(index, end);
             }
             behind.for_each(|at| saved.set_own_end(at, AttemptEnd::Unstarted));
         });

@@ -34,7 +34,7 @@ use self::log::RunLog;
 pub(super) use self::open_steps::OpenSteps;
 pub(super) use self::races::RaceResult;
 pub(super) use self::request::{Branch, Place, Reply, Request, StepChange, Ticket, Work};
-pub(super) use self::rules::warning_of_timeout;
+pub(super) use self::rules::{warning_of_missing_log, warning_of_timeout};
 use super::stop::StopReason;
 use crate::JobLease;
 use crate::engine::settle::AttemptEnd;
@@ -116,6 +116,13 @@ pub(super) struct StepTerms {
     pub(super) version: i32,
     /// Whether runs end where real work would begin, and store nothing.
     pub(super) is_rehearsal: bool,
+}
+
+impl StepTerms {
+    /// Whether the program has set `strict`, and not only the library of Java, which always does.
+    pub(super) fn is_fully_strict(&self) -> bool {
+        self.is_strict && self.stops_at_difference
+    }
 }
 
 impl Checkpoints {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use postrider_core::{BoxFuture, HandlerError, IntoOutcome, Outcome};
+use postrider_core::{BoxFuture, HandlerError, IntoOutcome};
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use tokio_postgres::Transaction as PgTransaction;
@@ -17,6 +17,7 @@ use super::consumer::{Consumer, JobInput};
 use super::delivery::Delivery;
 use super::job::Job;
 use super::log_writer::logging_to;
+use super::overlaps::Overlaps;
 use super::pipe::{OnDifference, PipedHandler};
 use super::step_calls::StepCalls;
 use super::steps::Steps;
@@ -42,6 +43,7 @@ struct FunctionConsumer {
     completes_in_transaction: bool,
     sends: bool,
     terms: StepTerms,
+    overlaps: Overlaps,
     recorder: Arc<Recorder>,
 }
 
@@ -59,13 +61,16 @@ impl Consumer for FunctionConsumer {
             if let Some(held) = checkpoints.refuse_start(&first.payload).await {
                 return context.finish(held);
             }
+            if let Some(warning) = self.overlaps.check(&self.terms, first).await {
+                self.warn(&warning);
+            }
 
             let calls = StepCalls::new(checkpoints);
             let Some(input) = self.input_of_call(jobs, &context, &calls) else {
                 return CallResult::default();
             };
 
-            let outcome = match &self.function {
+            let end = match &self.function {
                 Function::Plain(function) => logging_to(checkpoints, function(input)).await,
                 Function::InTransaction(function) => {
                     let work = async |transaction: &PgTransaction<'_>| {
@@ -75,18 +80,18 @@ impl Consumer for FunctionConsumer {
                     };
                     let call = self.in_transaction(work, &leases, timeout, &context);
                     // Boxed, so that other handlers do not allocate room for a transaction.
-                    Box::pin(call).await.into_outcome()
+                    AttemptEnd::of(Box::pin(call).await)
                 }
             };
 
             if calls.are_used() {
                 Box::pin(calls.end()).await;
             }
-            if matches!(outcome, Outcome::Done(_)) {
+            if end.is_done() {
                 // A refusal overrules the outcome.
                 drop(calls.check_completion(false).await);
             }
-            context.finish(checkpoints.overrule(AttemptEnd::Outcome(outcome)))
+            context.finish(checkpoints.overrule(end))
         })
     }
 
@@ -234,7 +239,7 @@ enum HandlerCode {
 #[derive(Clone)]
 enum Function {
     /// Returns an outcome.
-    Plain(Arc<dyn Fn(HandlerInput) -> BoxFuture<'static, Outcome> + Send + Sync>),
+    Plain(Arc<dyn Fn(HandlerInput) -> BoxFuture<'static, AttemptEnd> + Send + Sync>),
     /// Works in a transaction of the engine, which settles the job and commits.
     InTransaction(Arc<TransactionHandler>),
 }
@@ -291,7 +296,7 @@ impl Handler {
     {
         Self::of_function(Function::Plain(Arc::new(move |input| match input {
             HandlerInput::Delivery(delivery) => boxed(function(delivery)),
-            _ => Box::pin(async { Err::<(), _>(misplaced("delivery")).into_outcome() }),
+            _ => boxed(async { Err::<(), _>(misplaced("delivery")) }),
         })))
     }
 
@@ -319,7 +324,7 @@ impl Handler {
     {
         Self::of_batch_function(Function::Plain(Arc::new(move |input| match input {
             HandlerInput::Batch(batch) => boxed(function(batch)),
-            _ => Box::pin(async { Err::<(), _>(misplaced("batch")).into_outcome() }),
+            _ => boxed(async { Err::<(), _>(misplaced("batch")) }),
         })))
     }
 
@@ -350,7 +355,7 @@ impl Handler {
     {
         Self::of_function(Function::Plain(Arc::new(move |input| match typed(input) {
             Ok(job) => boxed(function(job)),
-            Err(error) => Box::pin(async { Err::<(), _>(error).into_outcome() }),
+            Err(error) => boxed(async { Err::<(), _>(error) }),
         })))
     }
 
@@ -421,6 +426,7 @@ impl Handler {
                 completes_in_transaction,
                 sends,
                 terms,
+                overlaps: Overlaps::default(),
                 recorder: Arc::clone(recorder),
             }),
             HandlerCode::Piped(handler) => handler.consumer(terms, completes_in_transaction),
@@ -429,8 +435,10 @@ impl Handler {
 }
 
 /// Boxes a handler's future. An `async` block around it would store it twice.
-fn boxed(future: impl Future<Output: IntoOutcome> + Send + 'static) -> BoxFuture<'static, Outcome> {
-    Box::pin(future.map(IntoOutcome::into_outcome))
+fn boxed(
+    future: impl Future<Output: IntoOutcome> + Send + 'static,
+) -> BoxFuture<'static, AttemptEnd> {
+    Box::pin(future.map(AttemptEnd::of))
 }
 
 /// Deserializes the job's arguments. A mismatch is retryable, because during a deployment another

@@ -22,6 +22,7 @@ use self::origin::{Origin, PipeJobId};
 use super::call::{CallContext, CallExit, CallResult, StopReason};
 use super::checkpoints::{Checkpoints, StepTerms};
 use super::consumer::{Consumer, JobInput};
+use super::overlaps::Overlaps;
 use super::task::STOP_GRACE;
 use crate::engine::settle::{AttemptEnd, not_stored};
 
@@ -55,6 +56,7 @@ struct PipeConsumer {
     handler: PipedHandler,
     completes_in_transaction: bool,
     terms: StepTerms,
+    overlaps: Overlaps,
     /// `None` without a fleet.
     origin: Option<Origin>,
 }
@@ -71,6 +73,9 @@ impl Consumer for PipeConsumer {
                 first.checkpoints(&self.terms, &context).refuse_start(&first.payload).await
             {
                 return CallResult::of(held);
+            }
+            if let Some(warning) = self.overlaps.check(&self.terms, first).await {
+                self.warn(&warning);
             }
 
             match self.send(&jobs, &context).await {
@@ -113,7 +118,8 @@ impl PipedHandler {
         completes_in_transaction: bool,
     ) -> Arc<dyn Consumer> {
         let origin = self.is_in_fleet.then(|| Origin::of(terms.store.listed().as_ref()));
-        Arc::new(PipeConsumer { handler: self, completes_in_transaction, terms, origin })
+        let overlaps = Overlaps::default();
+        Arc::new(PipeConsumer { handler: self, completes_in_transaction, terms, overlaps, origin })
     }
 }
 

@@ -4,7 +4,8 @@
 //! |---|---|
 //! | failed in a step with attempts of its own | Uses no attempt, and starts afresh |
 //! | stored a step, or began to sleep or wait | Forgets its earlier attempts |
-//! | failed | Logs the steps that have no result |
+//! | failed | Logs the steps in which it may have failed |
+//! | left steps without a result | Logs them for its discard or cancel event |
 
 use std::time::Duration;
 
@@ -17,6 +18,9 @@ use super::checkpoints::{Checkpoints, StepError, StepHalt, Suspension, warning_o
 use super::task::STOP_GRACE;
 use crate::engine::settle::{AttemptEnd, AttemptResult};
 use crate::store::Forgives;
+
+/// The most unfinished steps in a report, which are more than an event can name.
+const UNFINISHED_MAX: usize = 1_000;
 
 /// Amends the result of a run that has used steps. If the database does not answer soon, the job
 /// is settled without it.
@@ -31,6 +35,12 @@ pub(super) async fn conclude(steps: &Checkpoints, exit: &CallExit, result: &mut 
         && let Some(words) = warning_of_timeout(steps)
     {
         tracing::warn!("{words}");
+    }
+
+    let mut unfinished = steps.open.unfinished();
+    unfinished.truncate(UNFINISHED_MAX);
+    if !unfinished.is_empty() {
+        add_to_report(result, "unfinished", unfinished.into());
     }
 
     let concluding = async {
@@ -123,15 +133,18 @@ async fn renew_and_report(steps: &Checkpoints, result: &mut AttemptResult, forgi
 /// Names the failed steps in the attempt's report, with the steps that passed them, which give them
 /// their place on the timeline.
 fn report_steps(steps: &Checkpoints, result: &mut AttemptResult, failed: Vec<String>) {
-    let earlier = result.report.as_ref().and_then(|text| serde_json::from_str(text.get()).ok());
-    let mut report: Map<String, Value> = earlier.unwrap_or_default();
-
     let with_later = |name: &String| Some((name.clone(), steps.open.passed_by(name)?.into()));
     let passed_by: Map<String, Value> = failed.iter().filter_map(with_later).collect();
     if !passed_by.is_empty() {
-        report.insert("passed_by".to_owned(), passed_by.into());
+        add_to_report(result, "passed_by", passed_by.into());
     }
+    add_to_report(result, "steps", failed.into());
+}
 
-    report.insert("steps".to_owned(), failed.into());
+fn add_to_report(result: &mut AttemptResult, key: &str, value: Value) {
+    let earlier = result.report.as_ref().and_then(|text| serde_json::from_str(text.get()).ok());
+    let mut report: Map<String, Value> = earlier.unwrap_or_default();
+
+    report.insert(key.to_owned(), value);
     result.report = to_raw_value(&report).ok();
 }

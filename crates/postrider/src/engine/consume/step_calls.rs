@@ -290,7 +290,7 @@ impl OpenCall<'_> {
         }
 
         let is_permanent = error.is_permanent();
-        let failure = StepError { error: error.to_string(), is_permanent, delay: None };
+        let failure = StepError { error: error.to_string(), is_permanent, delay: error.delay() };
         Ok(self.finish(Request::Fail { name: self.name.to_owned(), failure }).await?)
     }
 

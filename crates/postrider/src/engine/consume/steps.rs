@@ -369,6 +369,10 @@ impl Steps {
     }
 
     pub(super) fn log(&self, value: &impl Serialize) {
+        if let Some(warning) = super::checkpoints::warning_of_missing_log(self.checkpoints()) {
+            tracing::warn!("{warning}");
+        }
+
         let json = exact_json(value).ok();
         self.calls.checkpoints.append_log(None, json.as_deref().map(RawValue::get));
     }

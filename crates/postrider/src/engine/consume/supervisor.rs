@@ -542,7 +542,7 @@ impl Supervisor {
             // A handler that called `complete` has settled the job if its transaction committed.
             job.result.may_be_settled = call.result.is_completed(index);
             if job.result.may_be_settled {
-                self.undeclared_transactions.note();
+                self.note_transaction(&job.result);
             }
 
             if let Some(error) = job.result.end.failure() {
@@ -552,6 +552,20 @@ impl Supervisor {
 
         note_neighbours(jobs);
         failures
+    }
+
+    /// Notes that a handler has called `complete`, and warns once if it had to declare that.
+    fn note_transaction(&self, result: &AttemptResult) {
+        let is_first = self.undeclared_transactions.note();
+        let is_covered = self.consumer.completes_in_transaction() || self.consumer.takes_batches();
+
+        if is_first && result.terms.is_batched && !is_covered {
+            self.consumer.warn(&format!(
+                "`{}` is stored in batches, and its handler calls `complete`, so its first \
+                 transactions after each start can deadlock; declare `completes_in_transaction`",
+                self.name
+            ));
+        }
     }
 
     /// Sets the end of those jobs of a batch handler's call that have none of their own.

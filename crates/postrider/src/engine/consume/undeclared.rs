@@ -11,8 +11,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub(super) struct UndeclaredTransactions(AtomicBool);
 
 impl UndeclaredTransactions {
-    pub(super) fn note(&self) {
-        self.0.store(true, Ordering::Relaxed);
+    /// Returns whether this is the first time.
+    pub(super) fn note(&self) -> bool {
+        !self.0.swap(true, Ordering::Relaxed)
     }
 
     pub(super) fn were_seen(&self) -> bool {

@@ -37,6 +37,8 @@ pub(crate) struct Decisions {
     attempts: Vec<(i64, CountedAttempt)>,
     /// The jobs that their consumer's transaction had completed already.
     pub(super) committed: Vec<i64>,
+    /// The jobs whose handler has called `complete` and then failed, each with its error.
+    late_failures: Vec<(i64, String)>,
     /// The jobs whose lease was lost.
     pub(crate) stale: Vec<i64>,
     /// The jobs whose outcome the database rejects even without the consumer's data.
@@ -75,6 +77,12 @@ impl Decisions {
         let subscription_id = result.terms.subscription_id;
         let counted = CountedAttempt { subscription_id, outcome, took: result.took };
         self.attempts.push((result.lease.job_id, counted));
+
+        if result.may_be_settled
+            && let Some(error) = result.end.failure()
+        {
+            self.late_failures.push((result.lease.job_id, error.to_owned()));
+        }
 
         self.push(result, next);
     }
@@ -131,6 +139,16 @@ impl Decisions {
         let unsettled: BTreeSet<i64> = self.stale.iter().chain(refused).copied().collect();
         let committed: BTreeSet<i64> = self.committed.drain(..).collect();
 
+        // A completed job has no place for an error, so only the log can keep it.
+        for (job, error) in self.late_failures.drain(..).filter(|it| committed.contains(&it.0)) {
+            tracing::warn!(
+                job,
+                error,
+                "a handler failed after its `complete` had committed, so nothing retries that; do \
+                 the work before the commit"
+            );
+        }
+
         self.attempts.drain(..).filter_map(move |(job, mut attempt)| {
             // A job that its consumer's transaction completed counts as completed. A stopped job
             // does not, because a rescue may be why it is gone.
@@ -145,6 +163,7 @@ impl Decisions {
     pub(super) fn undecide(&mut self) -> Vec<i64> {
         let jobs: Vec<i64> = self.jobs().collect();
         self.attempts.retain(|(job, _)| !jobs.contains(job));
+        self.late_failures.retain(|(job, _)| !jobs.contains(job));
 
         self.completed = Default::default();
         self.completed_by_batch = Default::default();

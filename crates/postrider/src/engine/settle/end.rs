@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::{Duration, Instant};
 
-use postrider_core::Outcome;
+use postrider_core::{IntoOutcome, Outcome};
 use serde_json::value::RawValue;
 use tokio::sync::oneshot;
 
@@ -41,6 +41,16 @@ pub(crate) enum AttemptEnd {
 }
 
 impl AttemptEnd {
+    /// Returns the end of an attempt whose Rust handler has returned this.
+    pub(crate) fn of(returned: impl IntoOutcome) -> Self {
+        match (returned.retry_delay(), returned.into_outcome()) {
+            (Some(delay), Outcome::Retry(error)) => {
+                Self::Failed { error, delay, is_permanent: false }
+            }
+            (_, outcome) => Self::Outcome(outcome),
+        }
+    }
+
     /// Returns the end of a job whose event an erasure has cleared, which no consumer may get. A
     /// retry or a replay during the erasure can create such a job.
     pub(crate) fn if_erased(job: &ClaimedJob) -> Option<Self> {

@@ -26,6 +26,8 @@ use crate::{Error, ErrorKind};
 /// The bounds of the backoff after a failed write.
 const AGAIN_MIN: Duration = Duration::from_millis(100);
 const AGAIN_MAX: Duration = Duration::from_secs(5);
+/// How long a write may take before the settler looks for a lock that holds it up.
+const SLOW_WRITE: Duration = Duration::from_secs(2);
 
 /// Settles the attempts of one session.
 pub(crate) struct Settler {
@@ -177,7 +179,7 @@ impl Settler {
     ) -> bool {
         let mut wait = AGAIN_MIN;
 
-        while let Err(error) = self.write_both(decisions).await {
+        while let Err(error) = self.write_watched(decisions, attempts).await {
             if matches!(self.store.session_is_live(self.session).await, Ok(false)) {
                 return false;
             }
@@ -197,6 +199,40 @@ impl Settler {
             }
         }
         true
+    }
+
+    /// Writes decisions, and warns if that waits long for a locked job. To skip such jobs instead,
+    /// every settle would have to lock its rows before it changes them.
+    async fn write_watched(
+        &self,
+        decisions: &mut [Decisions; 2],
+        attempts: &[AttemptResult],
+    ) -> Result<(), Error> {
+        let watch = async {
+            tokio::time::sleep(SLOW_WRITE).await;
+            Box::pin(self.warn_of_lock(attempts)).await;
+            std::future::pending().await
+        };
+
+        tokio::select! {
+            biased;
+            written = self.write_both(decisions) => written,
+            never = watch => never,
+        }
+    }
+
+    async fn warn_of_lock(&self, attempts: &[AttemptResult]) {
+        let jobs = Vec::from_iter(attempts.iter().map(|attempt| attempt.lease.job_id));
+        let Ok(Some((job, backend))) = self.store.contended_job(&jobs).await else { return };
+
+        crate::log_rarely!(
+            warn,
+            cause = job,
+            job,
+            backend,
+            "an open transaction has locked a job, which holds up the outcomes of this worker's \
+             other jobs too; commit soon after a call such as `cancel_job`"
+        );
     }
 
     async fn write_both(&self, [others, in_lanes]: &mut [Decisions; 2]) -> Result<(), Error> {

@@ -174,3 +174,24 @@ async fn a_caught_failure_stands_before_the_step_that_followed_it_and_has_no_lat
     let shown = Vec::from_iter(job.steps.iter().map(|step| (&*step.name, step.error.as_deref())));
     assert_eq!(shown, [("ship", None), ("refund", None), ("tell", Some("no address"))]);
 }
+
+#[tokio::test]
+async fn an_error_chooses_the_delay_of_its_job_or_its_step() {
+    async fn handler(job: Job<Value>) -> Output {
+        let delay = if job.arguments == "for ever" { Duration::MAX } else { 5 * super::HOUR };
+        let busy = async { Err(HandlerError::retry_after("busy", delay)) };
+        match job.arguments.as_str() {
+            Some("job") => busy.await,
+            Some("plain") => job.steps().run("s", busy).await,
+            _ => Ok(job.steps().run_with("s", attempts(2), busy).await??),
+        }
+    }
+    let fixture = declared().await;
+    let start =
+        "select enqueue('k', to_jsonb(a)) from unnest('{job,plain,own,for ever}'::text[]) a";
+    fixture.after(start, handler).await;
+
+    let due = "select concat_ws(' ', attempt, round(extract(epoch from due_at - now()) / 3600))
+        from job order by id";
+    assert_eq!(fixture.texts(due).await, ["1 5", "1 5", "1 5", "1 8760"]);
+}

@@ -128,3 +128,54 @@ async fn only_under_strict_does_a_run_outlast_its_timeout_by_storing_steps() {
     assert_eq!(attempts_that_timed_out(true).await, 0);
     assert_eq!(attempts_that_timed_out(false).await, 1);
 }
+
+#[tokio::test]
+async fn a_cancel_event_names_the_steps_that_failed_or_were_interrupted() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        let reserve = async { if job.attempt == 1 { Err("down".into()) } else { Ok(()) } };
+        steps.run("reserve", reserve).await?;
+        steps.run("mail", async { Err::<(), _>("down".into()) }).await.unwrap_err();
+
+        let charge = async {
+            steps.report_progress(&"charging").await?;
+            job.stop_requested().await;
+            Err("interrupted".into())
+        };
+        steps.run("charge", charge).await
+    }
+
+    let fixture = declared().await;
+    let worker = || fixture.worker(kind().cancel_event("a").version(2), handler);
+    fixture.sql("select enqueue('k')").await;
+    worker().run_due().await.unwrap();
+    fixture.sql(super::LATER).await;
+
+    let worker = worker().start().await.unwrap();
+    fixture.wait_count("select count(progress) from job_details(1)", 1).await;
+    fixture.admin().await.cancel_job(1).await.unwrap();
+    fixture.wait_finished().await;
+    worker.shutdown().await;
+
+    let named = "select concat_ws(' ', headers ->> 'postrider-finished-steps',
+        headers ->> 'postrider-unfinished-steps', headers ->> 'postrider-omitted-steps')
+        from event";
+    assert_eq!(fixture.texts(named).await, [r#"["reserve"] ["charge","mail"]"#]);
+}
+
+#[tokio::test]
+async fn an_end_event_counts_the_steps_that_it_has_no_room_for() {
+    let fixture = declared().await;
+    let worker = fixture.worker(kind().cancel_event("a").version(2), super::fails);
+    worker.declare_only().await.unwrap();
+    let end = "select enqueue('k');
+        insert into job_step (job_id, name, tenant, started_at, finished_at, check_at)
+        select 1, gen_random_uuid(), '', now(), now(), now() from generate_series(1, 500);
+        select cancel_job(1)";
+    fixture.sql(end).await;
+
+    let counts =
+        "select concat_ws(' ', jsonb_array_length((headers ->> 'postrider-finished-steps')::jsonb),
+        headers ->> 'postrider-omitted-steps') from event";
+    assert_eq!(fixture.texts(counts).await, ["119 381"]);
+}

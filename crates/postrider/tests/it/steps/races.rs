@@ -175,3 +175,40 @@ async fn the_backoff_after_a_timeout_ends_with_a_sleep_that_races_the_step() {
         finished_at is not null or exists (select from job where due_at < s.due_at + '5 seconds'))";
     assert_eq!(fixture.count(in_time).await, 1);
 }
+
+#[tokio::test]
+async fn a_failed_step_keeps_its_backoff_when_a_wait_beside_it_ends_but_not_after_a_retry() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        let ship = async {
+            let work = async {
+                steps.run("label", async { Ok(()) }).await?;
+                Err(HandlerError::retry_after("down", 10 * HOUR))
+            };
+            Ok(steps.run_with("ship", StepOptions::new().max_attempts(9), work).await??)
+        };
+        let remind = async {
+            steps.sleep("first", HOUR).await?;
+            steps.wait("answer", Wait::new("a", "x", 2 * HOUR)).await?;
+            nothing_after(steps, 100 * HOUR).await
+        };
+        Ok(steps.race("r").branch("ship", ship).branch("remind", remind).await?.value)
+    }
+
+    let fixture = declared().await;
+    let failures = "select failures::bigint from job_step where name = 'ship'";
+    let failures_after = async |sql| {
+        let end = fixture.strictly(sql, 1, handler).await;
+        assert!(end.starts_with("pending"), "{end}");
+        fixture.count(failures).await
+    };
+
+    assert_eq!(failures_after("select enqueue('k')").await, 1);
+    assert_eq!(failures_after("select advance_time('1 hour')").await, 1);
+    assert_eq!(failures_after("select record('a', 'x')").await, 1);
+    assert_eq!(fixture.count("select count(*) from job_step where name = 'patience'").await, 1);
+    assert_eq!(failures_after("select advance_time('9 hours')").await, 2);
+
+    fixture.admin().await.retry_job(1).await.unwrap();
+    assert_eq!(failures_after("").await, 3);
+}

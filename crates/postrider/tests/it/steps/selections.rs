@@ -108,3 +108,25 @@ async fn a_wait_that_no_event_could_end_is_refused() {
     }
     assert_eq!(fixture.count("select count(*) from job_step where name <> ''").await, 0);
 }
+
+#[tokio::test]
+async fn the_doctor_names_jobs_whose_event_has_no_tenant_until_its_advice_is_followed() {
+    let fixture = declared().await;
+    let start = r#"select record('b', 'x', '1'), enqueue('k', '{"types": ["b"]}', tenant => 't'),
+        enqueue('k', '{"types": ["a", "b"]}', tenant => 'u'),
+        enqueue('k', '{"types": ["a"]}', tenant => 't'),
+        enqueue('k', '{"types": ["b"], "shared": true, "times": 2}', tenant => 'v')"#;
+    fixture.after(start, waits).await;
+    let found = "not woken, because the awaited event has no tenant: job 1, job 2";
+    assert_eq!(fixture.found_by("waits").await[1..], [found]);
+
+    let mend = r#"select record('b', 'x', '2', tenant => 't');
+        update job set arguments = arguments || '{"shared": true}' where id = 2"#;
+    fixture.sql(mend).await;
+    fixture.admin().await.retry_job(2).await.unwrap();
+    assert_eq!(
+        fixture.after("", waits).await[..2],
+        [r#"completed 1 "b=2""#, r#"completed 1 "b=1""#]
+    );
+    assert_eq!(fixture.found_by("waits").await.len(), 1);
+}

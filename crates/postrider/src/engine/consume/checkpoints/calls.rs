@@ -39,7 +39,7 @@ pub(super) enum Stage {
     Asked(Box<Work>),
     /// The handler does its work.
     Running { has_attempts: bool, transaction: Option<String> },
-    /// Its wait is open.
+    /// Its wait is open, or it is a step whose backoff from an earlier run is not over.
     Lasting { until: Instant, review: Review },
     /// It has failed in a race, and has attempts left.
     Retrying { error: String, until: Instant },
@@ -129,6 +129,8 @@ pub(super) struct Calls {
     pub(super) open: Vec<Call>,
     pub(super) results: HashMap<String, Stored>,
     pub(super) resumed: HashMap<String, Resumed>,
+    /// When the steps that have failed in an earlier run are due, if they are not yet.
+    pub(super) backoffs: HashMap<String, Instant>,
     pub(super) races: HashMap<String, Race>,
     /// The steps that still ran when their race was lost.
     pub(super) losers: Vec<String>,
@@ -155,6 +157,7 @@ impl Calls {
             open: Vec::new(),
             results: HashMap::new(),
             resumed: HashMap::new(),
+            backoffs: HashMap::new(),
             races: HashMap::new(),
             losers: Vec::new(),
             in_branches: Vec::new(),
@@ -189,6 +192,9 @@ impl Calls {
             let resumed = Resumed { place, is_sleep: wait.is_sleep, is_asked: false };
             self.resumed.insert(wait.name, resumed);
         }
+
+        let now = Instant::now();
+        self.backoffs = steps.backoffs.into_iter().map(|(name, left)| (name, now + left)).collect();
     }
 
     pub(super) fn add(&mut self, call: Call) {

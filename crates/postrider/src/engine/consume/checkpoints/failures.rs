@@ -5,6 +5,7 @@ use std::time::Duration;
 use postrider_core::text::storable;
 
 use super::{Checkpoints, StepHalt, Suspension};
+use crate::model::duration::bounded;
 use crate::model::step_failure::StepFailed;
 use crate::store::StepAttempts;
 use crate::{Error, jitter};
@@ -66,10 +67,14 @@ impl Checkpoints {
         };
 
         let backoff = || self.policy.backoff.delay(used, jitter::chance());
-        Ok(Counted::Again {
-            error: format!("step `{name}`, attempt {used} of {max_attempts}: {error}"),
-            delay: failure.delay.unwrap_or_else(backoff),
-        })
+        let delay = bounded(failure.delay.unwrap_or_else(backoff));
+        if let Err(error) = self.store.delay_step(self.lease()?, name, delay).await {
+            // The job is suspended all the same, and only a wait beside the step ends that early.
+            tracing::debug!(%error, step = name, "cannot note the backoff of a step");
+        }
+
+        let error = format!("step `{name}`, attempt {used} of {max_attempts}: {error}");
+        Ok(Counted::Again { error, delay })
     }
 
     /// Ends the run because the database did not store how a step ended. The handler must not take

@@ -47,6 +47,8 @@ struct Judge<'a, C> {
     cancellation: Cancellation,
     /// The steps whose failure the handler has got since it last began one.
     unhandled: Vec<String>,
+    /// The plain step whose error the handler has got since it last began one.
+    failed_plain: Option<String>,
     /// No fewer than the steps that the job has, once they are loaded.
     steps_at_most: Option<usize>,
     /// The renames and drops that have come before the steps were loaded.
@@ -67,6 +69,7 @@ pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller)
         turns,
         cancellation: Cancellation::default(),
         unhandled: Vec::new(),
+        failed_plain: None,
         steps_at_most: None,
         early_changes: Vec::new(),
         is_completing: false,
@@ -350,7 +353,7 @@ impl<C: Caller> Judge<'_, C> {
         let call = self.calls.get(name).ok_or_else(|| StepHalt::not_running(name))?;
         let has_attempts = call.has_attempts();
 
-        self.obey(self.rules().admit_writer(call, &transaction).map(|()| None))?;
+        self.obey(self.rules().admit_writer(call, &transaction))?;
         Ok(Stage::Running { has_attempts, transaction: Some(transaction) })
     }
 
@@ -360,6 +363,7 @@ impl<C: Caller> Judge<'_, C> {
         self.cancellation.outdate();
         if self.resume(name, ticket) {
             self.run.open.note_stored();
+            self.run.open.set_at_work(name, false);
             self.calls.record.saved.push(name.to_owned());
             let rank = Rank::New(self.calls.tick());
             self.go_on(name, Ok(Stage::Finished(rank)));
@@ -399,6 +403,10 @@ impl<C: Caller> Judge<'_, C> {
         let is_plain = matches!(call.stage, Stage::Running { has_attempts: false, .. });
         if has_failed && is_plain && !self.calls.is_lost(call.branch.as_ref()) {
             self.run.open.fail(name);
+            // No later run repeats a step inside one that has finished.
+            if call.kind == Kind::Step && call.step.is_none() && call.branch.is_none() {
+                self.failed_plain = Some(name.to_owned());
+            }
         }
         self.run.open.stop_timer(name);
         self.halt(name, StepHalt::Closed);

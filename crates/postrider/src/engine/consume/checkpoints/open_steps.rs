@@ -20,6 +20,8 @@ pub(super) struct OpenStep {
     timeout: Option<Duration>,
     /// For a wait: the time from `began` to its deadline.
     pub(super) waits_for: Option<Duration>,
+    /// Whether the handler has begun its work, and has not stored it in a transaction.
+    is_at_work: bool,
     /// Whether the engine has heard of its failure.
     has_failed: bool,
     /// Whether it is not to blame if the run fails, as when another step failed while it ran.
@@ -54,6 +56,7 @@ impl OpenSteps {
             max_attempts: None,
             timeout: None,
             waits_for: None,
+            is_at_work: false,
             has_failed: false,
             is_bystander: false,
             passed_by: None,
@@ -66,6 +69,16 @@ impl OpenSteps {
             earlier.passed_by.get_or_insert_with(|| name.to_owned());
         }
         self.close(name);
+    }
+
+    pub(super) fn set_at_work(&self, name: &str, is_at_work: bool) {
+        self.change(name, |step| step.is_at_work = is_at_work);
+    }
+
+    /// Names the steps whose work may have had an effect, although they have no result.
+    pub(in super::super) fn unfinished(&self) -> Vec<String> {
+        let state = self.state();
+        state.steps.iter().filter(|step| step.is_at_work).map(|step| step.name.clone()).collect()
     }
 
     pub(super) fn note_stored(&self) {

@@ -192,6 +192,12 @@ impl Calls {
             .filter(move |runner| runner.arrival.is_none() && !is_in_call(runner))
     }
 
+    /// Whether two calls are in different branches of one race.
+    pub(super) fn are_rivals(&self, one: &Call, other: &Call) -> bool {
+        self.branches_around(one.branch.as_ref())
+            .any(|(branch, _)| self.is_rival(other.branch.as_ref(), branch))
+    }
+
     /// Whether `branch` is, or is inside, another branch of the race of `winner`.
     fn is_rival(&self, branch: Option<&Branch>, winner: &Branch) -> bool {
         self.branches_around(branch).any(|(it, _)| it.race == winner.race && it.name != winner.name)

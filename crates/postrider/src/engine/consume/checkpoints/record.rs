@@ -137,6 +137,11 @@ impl Record {
         self.pace.active_at + patience.min(self.pace.patience_max)
     }
 
+    /// Whether the handler has had calls open side by side.
+    pub(super) fn has_branches(&self) -> bool {
+        self.pace.has_branches
+    }
+
     pub(super) fn note_activity(&mut self) {
         self.pace.active_at = Instant::now();
     }

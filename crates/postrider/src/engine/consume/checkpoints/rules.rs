@@ -71,7 +71,7 @@ impl Rules<'_> {
 
     /// Judges a step that is about to write in a transaction. One with attempts of its own is
     /// undone by a savepoint, which would also undo a step beside it.
-    pub(super) fn admit_writer(&self, call: &Call, transaction: &str) -> Result<(), StepHalt> {
+    pub(super) fn admit_writer(&self, call: &Call, transaction: &str) -> Verdict {
         let is_around =
             |other: &Call| self.calls.steps_around(call).any(|it| it.name == other.name);
         let conflicts = |other: &&Call| {
@@ -82,13 +82,27 @@ impl Rules<'_> {
         };
 
         let Some(Call { name: other, .. }) = self.calls.open.iter().find(conflicts) else {
-            return Ok(());
+            return Ok(self.warning_of_rival_writer(call, transaction));
         };
         let problem = format!(
             "cannot run beside `{other}` in one transaction, because a failure would undo the \
              writes of both; give each its own connection"
         );
         Err(StepHalt::Mistake(about(&call.name, problem)))
+    }
+
+    /// Returns a warning if a step of another branch of a race is writing in the same transaction.
+    fn warning_of_rival_writer(&self, call: &Call, transaction: &str) -> Option<String> {
+        let is_rival_writer = |other: &&Call| {
+            other.transaction() == Some(transaction) && self.calls.are_rivals(call, other)
+        };
+        let other = &self.calls.open.iter().find(is_rival_writer)?.name;
+
+        let problem = format!(
+            "shares a transaction with `{other}` in another branch of a race, so the winner may \
+             commit half of the loser's writes; give each branch its own connection"
+        );
+        self.warning(&call.name, &problem)
     }
 
     /// Judges a failed step at which a handler has not looked before it returned.
@@ -266,6 +280,13 @@ pub(super) fn warning_of_rollback(run: &Checkpoints, difference: &Difference) ->
          `continue_after_rollback` or POSTRIDER_CONTINUE_AFTER_ROLLBACK=1"
     );
     first_warning(run, &why, &problem)
+}
+
+/// Returns a warning for a handler that appends to its log, if it has none.
+pub(in super::super) fn warning_of_missing_log(run: &Checkpoints) -> Option<String> {
+    let problem = "entries of the log are dropped, because a batch handler has none; use your \
+                   program's logger, or a handler for single events";
+    (run.lease.is_none()).then(|| first_warning(run, "log", problem))?
 }
 
 /// Returns the words of a warning, unless this process has given it for the same place.

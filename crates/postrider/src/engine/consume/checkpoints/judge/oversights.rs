@@ -1,8 +1,10 @@
-//! Reports what a handler goes on without: steps that failed unseen, and children's erased outputs.
+//! Reports what a handler goes on without: steps whose failure is unseen or not stored, and
+//! children's erased outputs.
 
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
+use super::super::calls::Kind;
 use super::super::rules::is_name;
 use super::super::{Host, Request, StepHalt};
 use super::{Caller, Judge};
@@ -43,6 +45,29 @@ impl<C: Caller> Judge<'_, C> {
 
         if let Err(error) = self.run.store.note_unseen_step(lease, name).await {
             tracing::warn!(%error, job = lease.job_id, step = name, "cannot note a failed step");
+        }
+    }
+
+    /// Warns if the work of `next` takes the place of a plain step that has failed. A handler that
+    /// repeats the step, perhaps after a wait, does nothing wrong.
+    pub(super) fn warn_of_caught_failure(&mut self, next: &str) {
+        let kind = self.calls.get(next).map(|call| call.kind);
+        let is_work = matches!(kind, Some(Kind::Step | Kind::Children));
+        let Some(failed) = self.failed_plain.take_if(|_| is_work) else { return };
+
+        // Another branch may go on without having caught the error. The steps of a handler in the
+        // engine's transaction cannot have attempts.
+        let is_caught = failed != next && !self.calls.record.has_branches();
+        if !is_caught || !matches!(self.run.host, Host::Engine | Host::Worker) {
+            return;
+        }
+
+        let problem = format!(
+            "has failed, and the handler went on to `{next}`. The failure is not stored, so a \
+             later run would try the step again; to keep the failure, give the step `max_attempts`"
+        );
+        if let Some(warning) = self.rules().warning(&failed, &problem) {
+            self.caller.warn(&warning);
         }
     }
 

@@ -35,12 +35,20 @@ impl<C: Caller> Judge<'_, C> {
             return end;
         }
 
+        if let Some(until) = self.end_of_backoff(name, &work) {
+            // The run does not enter the step, so it cannot ask for those inside it.
+            self.calls.record.pass(name);
+            return Ok(Stage::Lasting { until, review: Review::Never });
+        }
+
         self.check_commits(name).await?;
         self.check_cancellation(name).await?;
         if !matches!(*work, Work::Race(_) | Work::ChildrenInParts) {
             self.note_work(name).await?;
         }
         self.prepare(name).await?;
+        self.run.open.set_at_work(name, matches!(*work, Work::Step(_)));
+        self.warn_of_caught_failure(name);
 
         let store = &self.run.store;
         let lease = self.run.lease()?;
@@ -68,6 +76,12 @@ impl<C: Caller> Judge<'_, C> {
             Work::Children(children) => store.await_children(lease, name, &children).await,
         };
         Ok(self.after_wait(name, waited.map_err(|error| StepHalt::of(name, &error))?))
+    }
+
+    /// Returns when a failed step is due, if something beside it has woken the job before that.
+    fn end_of_backoff(&self, name: &str, work: &Work) -> Option<Instant> {
+        let can_wait = matches!(work, Work::Step(Some(_))) && !self.turns.needs_no_probes();
+        self.calls.backoffs.get(name).copied().filter(|until| can_wait && *until > Instant::now())
     }
 
     async fn check_cancellation(&mut self, name: &str) -> Result<(), StepHalt> {

@@ -175,7 +175,7 @@ public final class Policy {
 	 * subscriber can compensate. By default there is none. The event has the job's
 	 * tenant, key and payload. Its headers are {@code postrider-discarded-job},
 	 * {@code postrider-discarded-from}, {@code postrider-reason}, {@code postrider-error}
-	 * and {@code postrider-finished-steps}.
+	 * and those that name its steps, as for {@link #cancelEvent}.
 	 */
 	public Policy discardEvent(String type) {
 		return withDeclaration("discard_event", type);
@@ -187,6 +187,7 @@ public final class Policy {
 	 * and payload. Its headers are {@code postrider-cancelled-job},
 	 * {@code postrider-cancelled-from}, {@code postrider-reason} and
 	 * {@code postrider-finished-steps}, a JSON array of names.
+	 * {@code postrider-unfinished-steps} has those that failed or were interrupted.
 	 */
 	public Policy cancelEvent(String type) {
 		return withDeclaration("cancel_event", type);

@@ -1,0 +1,17 @@
+-- Counts, among a subscription's newest discarded jobs, those that a version or a lower one began.
+--
+-- Parameters:
+--   :subscription_id  integer
+--   :version          integer
+--   :jobs_max         bigint   how many jobs to read
+--
+-- Indexes: job_discarded_of_subscription; a_step_is_stored_once, a probe per job. Always one row.
+select count(*) filter (where ({schema}.versions_of_job(h.id))[1] <= :version) as jobs,
+  count(*) = :jobs_max as is_cut
+from (
+  select h.id
+  from {schema}.job_discarded h
+  -- Compares with a range, so that only job_discarded_of_subscription has this order.
+  where h.subscription_id between :subscription_id and :subscription_id and h.state = 'discarded'
+  order by h.subscription_id desc, h.id desc
+  limit :jobs_max) h
