@@ -34,9 +34,17 @@ postrider_core::names!(pub MissReason parsed as "reason" {
 
 impl MissReason {
     /// Says why an event of this type and tenant did not count.
-    pub(crate) fn sentence(self, event_type: &str, tenant: &str) -> String {
+    pub(crate) fn sentence(
+        self,
+        event_type: &str,
+        tenant: &str,
+        has_filter_failed: bool,
+    ) -> String {
         let rest = match self {
             Self::NoTenant => "without a tenant, which a wait hears only with `without_tenant`",
+            Self::Filter if has_filter_failed => {
+                "and the wait's filter failed on it or gave null, as for a wrong type"
+            }
             Self::Filter => "and did not pass the wait's filter",
             Self::TooEarly => "before the wait's `since`",
             Self::TooLate => "after the timeout",

@@ -256,7 +256,9 @@ fn children(row: &Row) -> Result<StepChildren, Error> {
 }
 
 fn near_miss(row: &Row) -> Result<NearMiss, Error> {
-    let reason: MissReason = row.try_get::<_, &str>("reason")?.parse()?;
+    let reason: &str = row.try_get("reason")?;
+    let has_filter_failed = reason == "filter_error";
+    let reason = if has_filter_failed { MissReason::Filter } else { reason.parse()? };
     let event_type: String = row.try_get("type")?;
     let tenant: String = row.try_get("tenant")?;
 
@@ -265,7 +267,7 @@ fn near_miss(row: &Row) -> Result<NearMiss, Error> {
         reason,
         event_seq: row.try_get("seq")?,
         occurred_at: row.try_get("occurred_at")?,
-        sentence: reason.sentence(&event_type, &tenant),
+        sentence: reason.sentence(&event_type, &tenant, has_filter_failed),
         event_type,
         tenant,
     })

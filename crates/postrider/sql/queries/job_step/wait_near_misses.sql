@@ -87,7 +87,12 @@ judged as materialized (
       when e.occurred_at < w.since then 'too_early'
       -- A filter would take too long on large payloads.
       when pg_column_size(e.data) > 262144 and w.filter is not null then null
-      when {filter_verdict(filter => w.filter, event => e)} is not null then 'filter'
+      when {filter_verdict(filter => w.filter, event => e)} <> 'no' then 'filter_error'
+      when {filter_verdict(filter => w.filter, event => e)} is not null
+        -- An error within a comparison is not raised, but makes the result null.
+        then case jsonb_path_query_first_tz({filter_document(event => e)}, w.filter, silent => true)
+          when 'null' then 'filter_error' else 'filter'
+        end
       when e.occurred_at > least(w.due_at, w.finished_at) and w.finished_at is not null
         then 'too_late'
     end as reason

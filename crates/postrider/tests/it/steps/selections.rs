@@ -110,6 +110,21 @@ async fn a_wait_that_no_event_could_end_is_refused() {
 }
 
 #[tokio::test]
+async fn a_near_miss_tells_a_filter_that_fails_from_one_that_rejects() {
+    let fixture = declared().await;
+    let start = r#"select record('b', 'x', '"fails"'), record('b', 'x', '2'),
+        enqueue('k', '{"types": ["b"], "filter": "$.data.double() > 5"}')"#;
+    fixture.after(start, waits).await;
+
+    let misses = fixture.admin().await.near_misses(1).await.unwrap();
+    let expected = [
+        "b arrived and did not pass the wait's filter",
+        "b arrived and the wait's filter failed on it or gave null, as for a wrong type",
+    ];
+    assert_eq!(Vec::from_iter(misses.iter().map(|miss| &miss.sentence)), expected);
+}
+
+#[tokio::test]
 async fn the_doctor_names_jobs_whose_event_has_no_tenant_until_its_advice_is_followed() {
     let fixture = declared().await;
     let start = r#"select record('b', 'x', '1'), enqueue('k', '{"types": ["b"]}', tenant => 't'),
