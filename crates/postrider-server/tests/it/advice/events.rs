@@ -23,6 +23,7 @@ troubles! {
     stopping_work {
         no_relay_runs: ["backlog", "Backlog", "OldBacklog"],
         the_relays_are_too_slow: ["backlog"],
+        no_engine_has_the_sink: ["handlers"],
         no_engine_measures_a_backlog: ["backpressure"],
     }
 }
@@ -60,24 +61,32 @@ async fn an_event_is_poisoned(site: &mut Site) {
     }
 }
 
-async fn a_sink_is_unreachable(site: &mut Site) {
-    site.declare_type("books").await;
-    site.sql(
-        "create function public.book(event jsonb) returns void language sql
-           as $$ insert into public.sunk values (event ->> 'subject') $$",
-    )
-    .await;
-    site.run(
-        "postrider subscriptions create books --type books.happened --in-order block \
-         --sink sql --set function=public.book",
-    )
-    .await;
+/// Records three ordered events for a SQL sink, whose function has the subscription's name.
+async fn send_to_sink(site: &Site, name: &str) {
+    site.declare_type(name).await;
+    let function = format!(
+        "create function public.{name}(event jsonb) returns void language sql
+           as $$ insert into public.sunk values (event ->> 'subject') $$"
+    );
+    site.sql(&function).await;
 
-    site.sql("alter function public.book rename to mislaid").await;
-    site.outside.expect_order("books");
+    let create = format!("postrider subscriptions create {name} --type {name}.happened");
+    site.run(&format!("{create} --in-order block --sink sql --set function=public.{name}")).await;
+    site.outside.expect_order(name);
     for number in 1..=3 {
-        site.record("books", number).await;
+        site.record(name, number).await;
     }
+}
+
+async fn a_sink_is_unreachable(site: &mut Site) {
+    send_to_sink(site, "books").await;
+    site.sql("alter function public.books rename to mislaid").await;
+}
+
+async fn no_engine_has_the_sink(site: &mut Site) {
+    site.withdraw("sinks");
+    site.is_engine_seen = true;
+    send_to_sink(site, "stats").await;
 }
 
 /// Gives a recipient two events that wait, because its subscription is paused.
@@ -180,7 +189,7 @@ pub(super) fn ways() -> Vec<Way> {
         }),
         way("which may be the whole sink or one destination", async |site, _| {
             site.run("postrider jobs errors --state retryable --subscription books").await;
-            site.sql("alter function public.mislaid rename to book").await;
+            site.sql("alter function public.mislaid rename to books").await;
             site.wait_an_hour().await;
         }),
         way("which may be the whole sink or one destination", async |site, _| {
@@ -188,10 +197,11 @@ pub(super) fn ways() -> Vec<Way> {
             let mut panel = Panel::open(site).await;
             panel.visit("/alerts").await;
             panel.press("Try now… books", &[]).await;
-            site.sql("alter function public.mislaid rename to book").await;
+            site.sql("alter function public.mislaid rename to books").await;
             panel.press("Retry ", &[]).await;
             panel.close().await;
         }),
+        way("start a process that has this sink", async |site, _| site.deploy_sinks()),
         way("deliver or cancel the waiting jobs", async |site, _| {
             site.run("postrider subscriptions resume clicks").await;
             site.work().await;

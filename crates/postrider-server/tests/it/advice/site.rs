@@ -67,7 +67,7 @@ impl Site {
         let database = Database::new(&program.db.url()).unwrap();
         let admin = Admin::connect(&database, &Schema::default()).await.unwrap();
 
-        Self {
+        let mut site = Self {
             program,
             admin,
             database,
@@ -78,7 +78,9 @@ impl Site {
             engine_keys: Some(MASTER_KEY.to_owned()),
             code: BTreeMap::new(),
             probes: Vec::new(),
-        }
+        };
+        site.deploy_sinks();
+        site
     }
 
     pub(super) async fn sql(&self, statements: &str) {
@@ -147,6 +149,10 @@ impl Site {
         code: impl Fn(EngineBuilder) -> EngineBuilder + 'static,
     ) {
         self.code.insert(name.to_owned(), Box::new(code));
+    }
+
+    pub(super) fn deploy_sinks(&mut self) {
+        self.deploy("sinks", |builder| builder.sink(postrider_sinks::sql()));
     }
 
     pub(super) fn withdraw(&mut self, name: &str) {
@@ -244,7 +250,6 @@ impl Site {
 
     fn builder(&self) -> EngineBuilder {
         let mut builder = Engine::builder(self.database.clone()).without_app();
-        builder = builder.sink(postrider_sinks::sql());
         if let Some(keys) = &self.engine_keys {
             let client = Client::new(Guard::default().allow("127.0.0.1").unwrap());
             builder = builder.webhooks(Webhooks::new(MasterKeys::parse(keys).ok(), client));
