@@ -192,7 +192,7 @@ fn waiting_jobs(subscriptions: Vec<SubscriptionInfo>, registry: &mut Registry) {
     );
 }
 
-/// Registers the due jobs that workers can run, for each queue.
+/// Registers the due jobs that are for workers, for each queue.
 fn due_jobs(subscriptions: Vec<DueJobs>, registry: &mut Registry) {
     let mut by_queue = BTreeMap::<String, Vec<Count>>::new();
     for due in subscriptions {
@@ -206,7 +206,7 @@ fn due_jobs(subscriptions: Vec<DueJobs>, registry: &mut Registry) {
     }
     registry.register(
         "jobs_due_for_workers",
-        "Due jobs that workers can run, up to 10,000",
+        "Due jobs that are for workers, up to 10,000",
         gauges,
     );
 }

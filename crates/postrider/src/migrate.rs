@@ -402,11 +402,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 68;
+const FUNCTIONS_REVISION: i32 = 69;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xd560_939c_cd11_4dfd;
+const FUNCTIONS_HASH: u64 = 0xfa6f_0e4a_a42f_af62;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

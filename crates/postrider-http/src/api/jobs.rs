@@ -264,7 +264,7 @@ struct CountParams {
     subscription: Option<String>,
     /// Filter by queue.
     queue: Option<String>,
-    /// Whether to count only the jobs that workers can run. This leaves out sinks, webhooks and
+    /// Whether to count only the jobs that are for workers. This leaves out sinks, webhooks and
     /// pull clients, and the pending jobs of a paused subscription or queue.
     for_workers: Option<bool>,
 }

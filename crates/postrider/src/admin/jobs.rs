@@ -108,7 +108,7 @@ impl Admin {
         self.store.job_counts(subscription, queue, false, None).await
     }
 
-    /// Counts as [`Admin::job_counts`] does, but only the jobs that workers can run, which is what
+    /// Counts as [`Admin::job_counts`] does, but only the jobs that are for workers, which is what
     /// an autoscaler needs. It leaves out the jobs of sinks, webhooks and pull clients, and the
     /// pending jobs of a paused subscription or queue.
     ///

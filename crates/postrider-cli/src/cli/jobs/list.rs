@@ -136,7 +136,7 @@ pub(in crate::cli) struct CountArgs {
     /// Only this queue.
     #[arg(long)]
     queue: Option<String>,
-    /// Only the jobs that workers can run: none of a sink, webhook or pull client, and no pending
+    /// Only the jobs that are for workers: none of a sink, webhook or pull client, and no pending
     /// ones that are paused.
     #[arg(long)]
     for_workers: bool,

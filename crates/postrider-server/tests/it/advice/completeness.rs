@@ -57,7 +57,10 @@ const FOLLOWED_ELSEWHERE: &[(&str, &str)] = &[
     ("tenant move", "a_held_move_is_reported_until_it_is_finished_or_cancelled_as_advised"),
     ("vacuum horizon", "what_holds_vacuum_back_is_ended_by_the_statement_in_its_advice"),
     ("wake-up", "behind_a_pooler_the_session_url_is_tried_and_polling_is_accepted"),
-    ("webhook tenants", "the_doctor_warns_of_events_that_lack_the_tenant_which_their_endpoints_have"),
+    (
+        "webhook tenants",
+        "the_doctor_warns_of_events_that_lack_the_tenant_which_their_endpoints_have",
+    ),
 ];
 
 /// The concerns whose advice the doctor repeats word for word, each with its check.
