@@ -172,6 +172,7 @@ listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'retention_of', 'execute'),
   ('engine', 'function', 'retention_range', 'execute'),
   ('engine', 'function', 'advance_replay', 'execute'),
+  ('engine', 'function', 'replace_deliveries', 'execute'),
   ('engine', 'function', 'replay_backlog', 'execute'),
   ('engine', 'function', 'replay_batch_end', 'execute'),
   ('engine', 'function', 'replay_count', 'execute'),
@@ -276,7 +277,6 @@ listed(role, kind, name, privileges) as (values
   ('operator', 'function', 'record', 'execute'),
   ('operator', 'function', 'record_copies', 'execute'),
   ('operator', 'function', 'record_many', 'execute'),
-  ('operator', 'function', 'replace_deliveries', 'execute'),
   ('operator', 'function', 'timer_preview', 'execute'),
   ('operator', 'function', 'declare_watch_preview', 'execute'),
   ('operator', 'function', 'watch_preview', 'execute')

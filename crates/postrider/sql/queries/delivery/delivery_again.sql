@@ -74,7 +74,10 @@ wanted as materialized (
     offset 0
   ) e
   cross join lateral (
-    select bool_or(h.state = 'completed') as is_delivered, max(h.finished_at) as ended_at,
+    -- A replaced delivery outlasts the record of the one that has replaced it.
+    select bool_or(h.state = 'completed')
+        filter (where h.ended_because is distinct from 'replaced') as is_delivered,
+      max(h.finished_at) as ended_at,
       array_agg(h.id) filter (where h.state = 'discarded') as discarded_ids
     from {schema}.job_history h
     where h.key = :endpoint_id::text

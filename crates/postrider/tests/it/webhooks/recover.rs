@@ -152,4 +152,9 @@ async fn a_discarded_delivery_whose_event_is_sent_again_is_neither_reported_nor_
         admin.change_jobs(BulkAction::Retry, &selection, |_, _| ()).await.unwrap();
         assert_eq!(stage.fixture.count("select count(*) from postrider.job").await, 0);
     }
+
+    // The record of the completed delivery expires first.
+    stage.fixture.sql("delete from postrider.job_history where state = 'completed'").await;
+    let recovery = Recovery::new(Recovered::Discarded, since);
+    assert_eq!(stage.endpoints.recover(id, &recovery, |_| ()).await.unwrap().events, 0);
 }
