@@ -50,7 +50,7 @@ const LOOK_UPS: &str = "
     create function public.endpoint_of(text) returns bigint
       return (select id from postrider.endpoint where label = $1);
     create view public.deliveries as
-      select h.id, e.subject from postrider.job_history h
+      select h.id, h.key, e.subject from postrider.job_history h
       join postrider.subscription s on s.id = h.subscription_id and s.name = 'webhook.delivery'
       join postrider.event e on e.seq = h.event_seq
       where h.state = 'completed'";

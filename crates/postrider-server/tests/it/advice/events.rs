@@ -219,6 +219,7 @@ pub(super) fn ways() -> Vec<Way> {
         way("or remove the limit", async |site, report| {
             let name = report.about.trim_start_matches("type ");
             site.run(&format!("postrider backpressure remove --type {name}")).await;
+            assert!(!site.reports().await.iter().any(|left| left.is_same_as(report)));
             site.start_engine().await;
         }),
         way("deliver the waiting events", async |site, _| {

@@ -50,6 +50,11 @@ async fn an_endpoint_fails(site: &mut Site) {
     site.record("crm", 1).await;
     site.record("crm", 2).await;
     site.work().await;
+
+    // The first retry comes within seconds. After a few more, only the advice can end the failure.
+    for _ in 0..2 {
+        site.wait_an_hour().await;
+    }
 }
 
 async fn an_endpoint_is_gone(site: &mut Site) {
