@@ -185,19 +185,19 @@ async fn the_doctor_warns_of_events_that_lack_the_tenant_which_their_endpoints_h
     let stage = Stage::new().await;
     let warns = async || has_finding(&examine(&stage.program).await, CHECK);
 
-    // A type that never has a tenant may concern no customer.
+    // An event without a tenant may concern no customer.
     stage.ok("endpoints create RECEIVER --type ** --tenant acme").await;
     stage.ok("record order.placed order:1").await;
+    stage.ok("record order.placed order:2 --tenant acme").await;
     assert!(!warns().await);
 
     stage.ok("endpoints update 1 --type order.*").await;
-    let words = ["1 of order.placed", "postrider endpoints why 1 1."];
+    let words = ["1 of order.placed", "postrider endpoints why 1 1;"];
     expect(&examine(&stage.program).await, CHECK, "warning", &words);
     stage.ok("endpoints update 1 --type invoice.*").await;
     assert!(!warns().await);
 
-    stage.ok("endpoints update 1 --type **").await;
-    stage.ok("record order.placed order:2 --tenant acme").await;
+    stage.ok("endpoints update 1 --type order.placed").await;
     assert!(warns().await);
     stage.ok("endpoints create RECEIVER --type order.placed").await;
     assert!(!warns().await, "an endpoint without a tenant gets the event");

@@ -1,13 +1,12 @@
 -- Lists the external types whose recent events lack a tenant, although only the endpoints of
--- tenants want them. An endpoint for `**` may not mean a type that concerns no customer, so it
--- counts only if other events of the type have a tenant.
+-- tenants want them. An endpoint for `**` does not count, because some events concern no customer.
 --
 -- Parameters:
 --   :events_max  bigint  the most events to examine, of those from the last day
 --
 -- Indexes: event_is_one, an_endpoint_has_a_glob_once, a_glob_matches_a_type_once. No row: none.
 with recent as materialized (
-  select e.type, bool_or(e.tenant <> '') as has_tenants,
+  select e.type,
     count(*) filter (where e.tenant = '') as events,
     max(e.seq) filter (where e.tenant = '') as seq
   from (
@@ -29,7 +28,7 @@ select r.type::text, r.events, r.seq, min(w.endpoint_id) as endpoint_id
 from recent r
 join {schema}.event_type t on t.type = r.type and t.exposure = 'external'
 join {schema}.endpoint_type m on m.type = r.type
-join wanted w on w.glob = m.glob and (r.has_tenants or w.glob <> '**')
+join wanted w on w.glob = m.glob and w.glob <> '**'
 where r.events > 0
   and not exists (
     select from {schema}.endpoint_type o

@@ -40,7 +40,7 @@ pub(super) fn tenantless(types: &[Tenantless]) -> Option<Finding> {
     let found = format!("recent events reach no endpoint, because they have no tenant: {counts}");
     let advice = format!(
         "record them with their tenant, or take the type out of the tenants' endpoints; see: \
-         postrider endpoints why {endpoint_id} {seq}. An event counts for a day, while it is among \
+         postrider endpoints why {endpoint_id} {seq}; an event counts for a day, while it is among \
          the newest 1000"
     );
     Some(Finding::warning("webhook tenants", found, advice))
