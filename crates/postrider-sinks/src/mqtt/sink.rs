@@ -228,15 +228,14 @@ impl Sink for Mqtt {
         })
     }
 
-    fn unchecked(&self) -> Option<&'static str> {
-        Some("whether the user may publish")
-    }
-
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
             let link = Link::connect(&self.address, 1).await?;
             let bytes = link.packet_bytes_max;
-            Ok(format!("connected; the broker accepts messages of up to {bytes} bytes"))
+            Ok(format!(
+                "connected; the broker accepts messages of up to {bytes} bytes. MQTT cannot tell \
+                 whether the user may publish"
+            ))
         })
     }
 }
