@@ -80,7 +80,7 @@ struct Claim {
     tenant: String,
     /// The expiry, as Unix time.
     until: i64,
-    /// How often the tenant's links had been revoked when this one was created.
+    /// The generation of the tenant's links, which each revocation raises.
     generation: i64,
 }
 

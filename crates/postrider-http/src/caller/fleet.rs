@@ -53,11 +53,21 @@ impl<R: RequiredRole> As<R> {
         PortalLink::create(listed, &admin, self.web.keys(), address, tenant, lifetime).await
     }
 
-    /// Revokes a tenant's portal links, in the database to which a new one would lead.
+    /// Revokes a tenant's portal links. If the request names no database of a fleet, it does so in
+    /// all, because a link stays valid in a database that the tenant has left.
     pub(crate) async fn revoke_portal_links(&self, tenant: &str) -> Result<(), Problem> {
         check_tenant(tenant)?;
-        let (_scope, admin) = self.portal_database(tenant).await?;
-        Ok(admin.revoke_portal_links(tenant).await?)
+        let Some(fleet) = self.web.fleet().filter(|_| self.scope.is_none()) else {
+            return Ok(self.admin.revoke_portal_links(tenant).await?);
+        };
+
+        let tenant = tenant.to_owned();
+        let name = self.audited_name().to_owned();
+        let via = self.via;
+        let revoke = move |_: String, admin: RedactedAdmin| async move {
+            Ok(admin.on_behalf_of(&name, via).revoke_portal_links(&tenant).await?)
+        };
+        fleet.change_everywhere(self.web.admin(), revoke).await
     }
 
     /// Returns the database of a tenant's portal if there is a fleet, and the caller's handle.
@@ -73,9 +83,13 @@ impl<R: RequiredRole> As<R> {
             None => Scope::new(fleet, &fleet.find_tenant(main, tenant).await?),
         };
 
-        let name = if self.has_token() { actor(&self.name) } else { &self.name };
-        let admin = scope.enter(main).await?.on_behalf_of(name, self.via);
+        let admin = scope.enter(main).await?.on_behalf_of(self.audited_name(), self.via);
         Ok((Some(scope), admin))
+    }
+
+    /// Returns the caller's name for the audit log.
+    fn audited_name(&self) -> &str {
+        if self.has_token() { actor(&self.name) } else { &self.name }
     }
 
     /// Repeats `check` in a listed database, whose engine may be in any process, until it returns

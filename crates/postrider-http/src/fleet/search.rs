@@ -223,8 +223,33 @@ impl Databases {
         [Fleet::MAIN.to_owned()].into_iter().chain(lock(&self.0.members).keys().cloned()).collect()
     }
 
-    /// Runs `question` in each of the databases, a few at a time.
+    /// Runs `change` in every database. Fails if one was not reached, after the others have it.
+    pub(crate) async fn change_everywhere<F: Future<Output = Result<(), Problem>> + Send>(
+        &self,
+        main: &RedactedAdmin,
+        change: impl FnOnce(String, RedactedAdmin) -> F + Clone + Send + 'static,
+    ) -> Result<(), Problem> {
+        let answers = self.run_in(main, self.names(), change).join_all().await;
+        let missed = answers.into_iter().filter_map(|(name, answer)| answer.err().map(|_| name));
+
+        match Vec::from_iter(missed) {
+            missed if missed.is_empty() => Ok(()),
+            missed => Err(unavailable(&first_few(missed), "was not reached, but the others were")),
+        }
+    }
+
+    /// Runs `question`, which may only read, in each of the databases.
     fn ask<T: Send + 'static, F: Future<Output = Result<T, Problem>> + Send>(
+        &self,
+        main: &RedactedAdmin,
+        names: Vec<String>,
+        question: impl FnOnce(String, RedactedAdmin) -> F + Clone + Send + 'static,
+    ) -> JoinSet<(String, Result<T, Problem>)> {
+        self.run_in(main, names, |name, admin: RedactedAdmin| question(name, admin.read_only()))
+    }
+
+    /// Runs `question` in each of the databases, a few at a time.
+    fn run_in<T: Send + 'static, F: Future<Output = Result<T, Problem>> + Send>(
         &self,
         main: &RedactedAdmin,
         names: Vec<String>,
@@ -252,7 +277,7 @@ impl Databases {
     ) -> Result<T, Problem> {
         let scope = Scope::new(self, name);
         let answer = async {
-            let admin = scope.enter(main).await?.read_only();
+            let admin = scope.enter(main).await?;
             Box::pin(question(name.to_owned(), admin)).await
         };
 

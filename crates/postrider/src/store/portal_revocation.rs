@@ -4,7 +4,7 @@ use super::Store;
 use crate::{Error, sql};
 
 impl Store {
-    /// How often a tenant's portal links were revoked.
+    /// The generation of a tenant's portal links, which each revocation raises.
     pub(crate) async fn portal_generation(&self, tenant: &str) -> Result<i64, Error> {
         let rows = self.query(sql::PortalGeneration { tenant: &tenant }).await?;
         Ok(rows.first().map_or(Ok(0), |row| row.try_get("generation"))?)

@@ -15,7 +15,7 @@ use serde_json::json;
 
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
-use crate::cli::fleet;
+use crate::cli::fleet::{self, Outcome, Work};
 use crate::cli::output::{safe, time};
 use crate::cli::web::{AddressArgs, databases};
 
@@ -25,7 +25,7 @@ view and resend their deliveries. It grants no other access. --revoke ends
 all links that the tenant has now; those that you create later work.
 
 In a fleet, the link leads to the database with the tenant's name or its
-endpoints, unless --in names one.
+endpoints, and --revoke applies to all databases, unless --in names one.
 
 Examples:
   postrider endpoints portal acme
@@ -56,18 +56,15 @@ pub(super) struct Args {
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    if args.revoke {
+        return Box::pin(revoke(&args.tenant, context)).await;
+    }
+
     let mut admin = context.in_main().admin().await?;
     let keys = Keys::new(admin.access_key().await?);
     let listed = Box::pin(listed_database(&args.tenant, &admin, context)).await?;
     if let Some(listed) = &listed {
         admin = context.in_database(listed).admin().await?;
-    }
-
-    if args.revoke {
-        admin.revoke_portal_links(&args.tenant).await?;
-        let result = json!({ "tenant": args.tenant, "result": "revoked" });
-        context.output.print(&result, |_| "revoked the tenant's portal links".to_owned())?;
-        return Ok(ExitCode::SUCCESS);
     }
 
     let address = args.addresses.portal(args.listen.as_ref());
@@ -86,6 +83,18 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         );
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Revokes the links in every database, because a link stays valid in one that its tenant has left.
+async fn revoke(tenant: &str, context: &Context) -> Result<ExitCode, Failure> {
+    let in_one = async |context: &Context| {
+        context.admin().await?.revoke_portal_links(tenant).await?;
+        let result = json!({ "tenant": tenant, "result": "revoked" });
+        Ok(Outcome::new(result, |_| "revoked the tenant's portal links".to_owned()))
+    };
+
+    fleet::require_whole(context).await?;
+    fleet::each(context, Work::Brief, in_one).await
 }
 
 /// Says that the tenant can enable a disabled endpoint, if the audit log shows that it may have a

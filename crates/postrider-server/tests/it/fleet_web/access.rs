@@ -109,6 +109,36 @@ async fn a_portal_link_leads_to_its_tenants_database_and_is_valid_only_there() {
 }
 
 #[tokio::test]
+async fn a_revocation_reaches_every_database_and_fails_for_one_that_does_not_answer() {
+    let stage = Stage::new(&[]).await;
+    let served = &stage.served;
+    let tenant = json!({ "tenant": "t" });
+    let revoke = ["endpoints", "portal", "t", "--revoke", "--fleet", stage.list.path()];
+
+    for is_by_command in [false, true] {
+        let mut paths = Vec::new();
+        for database in ["main", "acme", "bolt"] {
+            let link = stage.post(&format!("/db/{database}/v1/portal/links"), tenant.clone()).await;
+            paths.push(link["url"].as_str().unwrap().replace(&served.url, ""));
+            assert_eq!(stage.status(paths.last().unwrap(), "").await, 200);
+        }
+
+        if is_by_command {
+            let ended = served.program.run(&revoke).await;
+            assert!(ended.code != 0 && format!("{ended:?}").contains("gone"), "{ended:?}");
+        } else {
+            let response = served.post("/v1/portal/links/revoke", "", &tenant).await;
+            let (status, problem) = read_json(response).await;
+            assert!(status == 503 && problem.to_string().contains("gone"), "{problem}");
+        }
+
+        for path in paths {
+            assert_eq!(stage.status(&path, "").await, 403, "{path}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_source_records_in_its_database_and_its_listener_has_nothing_else() {
     let stage = Stage::new(&["--incoming-listen", "127.0.0.1:0"]).await;
     let served = &stage.served;

@@ -1,4 +1,4 @@
--- Reads how often a tenant's portal links were revoked.
+-- Reads the generation of a tenant's portal links.
 --
 -- Parameters:
 --   :tenant  text
