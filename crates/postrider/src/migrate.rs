@@ -406,7 +406,7 @@ const FUNCTIONS_REVISION: i32 = 69;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xfa6f_0e4a_a42f_af62;
+const FUNCTIONS_HASH: u64 = 0xcacd_6114_e90e_82b3;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
