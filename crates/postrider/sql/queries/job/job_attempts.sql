@@ -9,7 +9,8 @@ select a.attempt, a.started_at, a.finished_at,
   coalesce(o.name, a.session_id::text) as worker,
   a.outcome, a.error,
   -- Hides the reports that are internal notes for redaction, erasure and the timeline.
-  case when not a.report ?| '{neighbours,forgotten_steps,steps}' then a.report end as report
+  case when not a.report ?| '{neighbours,forgotten_steps,steps,unfinished}' then a.report end
+    as report
 from (
   select *
   from {schema}.job_attempt a

@@ -72,7 +72,7 @@ cross join lateral (
     bool_or(t.outcome in ('retry', 'discarded') and t.report -> 'neighbours' is null)
       as has_unlisted_failure,
     bool_or(t.outcome = 'snoozed' and t.error is not null
-      and coalesce(t.report - 'steps' - 'passed_by', '{}') = '{}') as was_unreached,
+      and coalesce(t.report - 'steps' - 'passed_by' - 'unfinished', '{}') = '{}') as was_unreached,
     array_agg(distinct t.report -> 'neighbours') filter (where t.report ? 'neighbours') as calls
   from (select * from {schema}.job_attempt t where t.job_id = w.id limit 1001) t) a
 cross join lateral (
