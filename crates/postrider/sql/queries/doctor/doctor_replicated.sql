@@ -15,7 +15,9 @@ join pg_trigger g on g.tgfoid = p.oid and g.tgenabled = 'O' and g.tgtype & 1 = 1
 join pg_class c on c.oid = g.tgrelid
 cross join format('%s.%I', c.relnamespace::regnamespace, c.relname) t(name)
 where c.oid in (select r.srrelid from pg_subscription_rel r)
-  and c.oid not in (select r.prrelid from pg_publication_rel r)
+  and not exists (
+    select from pg_publication_tables b
+    where b.tablename = c.relname and to_regnamespace(quote_ident(b.schemaname)) = c.relnamespace)
   and not exists (
     select from pg_subscription_rel r where r.srrelid = '{schema_in_literal}.watch'::regclass)
 group by t.name

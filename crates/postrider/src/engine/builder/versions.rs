@@ -2,7 +2,7 @@
 //!
 //! Versions decide between two declarations of one thing. A start stays silent where that is to be
 //! expected: if it changes a declaration while no other worker runs, as in development, and if it
-//! is overruled while workers with a higher version run, as during a deployment.
+//! is overruled while workers with a higher version of a handler run, as during a deployment.
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
@@ -94,8 +94,8 @@ impl<'a> Comparison<'a> {
             ),
             Ordering::Less if !self.has_newer_workers => tracing::warn!(
                 "{what} is not applied: it has version {own}, and a different declaration is \
-                 stored with version {stored}; raise {whose} version above that, or declare what \
-                 is stored"
+                 stored with version {stored}; unless newer code is being deployed, raise {whose} \
+                 version above that, or declare what is stored"
             ),
             _ => {}
         }

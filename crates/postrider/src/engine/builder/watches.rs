@@ -116,6 +116,7 @@ impl EngineBuilder {
         match replace(store, declared, stored).await {
             Ok(id) => warn_of_gap(store, watch, stored).await.map(|()| id),
             Err(error) if has_changed => Err(error),
+            Err(error) if !is_broken && error.field() != Some("named_only") => Err(error),
             Err(error) => {
                 let problem = if is_broken {
                     "misses changes, and was not repaired"
