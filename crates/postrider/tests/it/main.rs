@@ -79,7 +79,6 @@ mod leases;
 mod limits;
 mod listener;
 mod lock_contention;
-mod logged;
 mod lost_claims;
 mod lost_partition;
 mod maintenance;

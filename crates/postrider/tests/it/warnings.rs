@@ -21,14 +21,35 @@ pub(crate) fn logged(
 }
 
 async fn collect(words: &str, work: impl Future<Output = ()>) -> Vec<String> {
+    begin();
+    work.await;
+    lines_with(words)
+}
+
+/// The warnings since it was made. The test must have a single thread.
+pub(crate) struct Warnings(());
+
+impl Warnings {
+    pub(crate) fn collect() -> Self {
+        begin();
+        Self(())
+    }
+
+    /// Returns those that contain `words`.
+    pub(crate) fn with(&self, words: &str) -> Vec<String> {
+        lines_with(words).into_iter().filter(|line| !line.starts_with("INFO")).collect()
+    }
+}
+
+fn begin() {
     // With a subscriber for one thread, other threads could turn a place in the code off for all.
     let _ = tracing::subscriber::set_global_default(Collector);
     LINES.set(Some(Vec::new()));
-    work.await;
+}
 
-    let mut lines = LINES.take().unwrap();
-    lines.retain(|line| line.contains(words));
-    lines
+fn lines_with(words: &str) -> Vec<String> {
+    let lines = LINES.with_borrow(Clone::clone).unwrap();
+    lines.into_iter().filter(|line| line.contains(words)).collect()
 }
 
 struct Collector;
@@ -40,7 +61,10 @@ impl Subscriber for Collector {
 
     fn event(&self, event: &Event<'_>) {
         let mut line = event.metadata().level().to_string();
-        event.record(&mut |_: &Field, value: &dyn Debug| write!(line, " {value:?}").unwrap());
+        event.record(&mut |field: &Field, value: &dyn Debug| match field.name() {
+            "message" => write!(line, " {value:?}").unwrap(),
+            name => write!(line, " {name}={value:?}").unwrap(),
+        });
         let _ = LINES.try_with(|lines| lines.borrow_mut().as_mut().map(|lines| lines.push(line)));
     }
 

@@ -8,7 +8,7 @@ use tokio::sync::Notify;
 
 use super::{HOUR, Output, declared, kind};
 use crate::fixture::PATIENCE;
-use crate::logged::Warnings;
+use crate::warnings::Warnings;
 use crate::support::eager;
 
 #[tokio::test]
