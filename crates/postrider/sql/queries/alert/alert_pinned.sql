@@ -6,9 +6,18 @@
 --   :count_max  bigint  where the count stops; the result is one higher if there are more
 --
 -- Always one row.
+with in_default as materialized (
+  select e.type, e.occurred_at from {schema}.event_default e limit :count_max + 1
+),
+
+-- The default partition also has events that came before their own partition, and have not expired.
+expiry as materialized (
+  select e.type, {now} - {schema}.retention_of(e.type) as before from in_default e group by e.type
+)
+
 select count(*) as events
 from (
-  select from {schema}.event_default
+  select from in_default e join expiry x using (type) where e.occurred_at < x.before
   union all
   select from {schema}.event e
   where e.occurred_at
