@@ -47,7 +47,7 @@ struct Trouble {
     stops_work: bool,
 }
 
-/// Lists the troubles of a module as `TROUBLES`, and gives each a test.
+/// Lists the troubles of a module as `TROUBLES`.
 macro_rules! troubles {
     (
         beside_work { $($name:ident: $reported_by:expr,)* }
@@ -64,18 +64,6 @@ macro_rules! troubles {
             reported_by: &$reported_by,
             stops_work: $stops_work,
         }),*];
-
-        mod advice_helps_when {
-            $(
-                #[tokio::test]
-                #[ignore = "long tier: takes long"]
-                async fn $name() {
-                    let name = stringify!($name);
-                    let trouble = super::TROUBLES.iter().find(|one| one.name == name).unwrap();
-                    Box::pin(crate::advice::follow_in_every_way(trouble)).await;
-                }
-            )*
-        }
     };
 }
 use troubles;
@@ -170,8 +158,11 @@ async fn recover(
     panic!("the advice never ends: {reports:#?}");
 }
 
-async fn follow_in_every_way(trouble: &Trouble) {
-    for name in trouble.reported_by {
+/// Tries each trouble alone, once for each way of each report.
+async fn follow_in_every_way(troubles: &[Trouble]) {
+    let cases = troubles.iter().flat_map(|one| one.reported_by.iter().map(move |name| (one, name)));
+    for (trouble, name) in cases {
+        println!("{}", trouble.name);
         let mut ways = 1;
         let mut choice = 0;
 
@@ -189,6 +180,48 @@ async fn follow_in_every_way(trouble: &Trouble) {
             choice += 1;
         }
     }
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn each_advice_about_declarations_ends_its_report_in_every_way() {
+    Box::pin(follow_in_every_way(declarations::TROUBLES)).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn each_advice_about_events_ends_its_report_in_every_way() {
+    Box::pin(follow_in_every_way(events::TROUBLES)).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn each_advice_about_jobs_ends_its_report_in_every_way() {
+    Box::pin(follow_in_every_way(jobs::TROUBLES)).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn each_advice_about_steps_ends_its_report_in_every_way() {
+    Box::pin(follow_in_every_way(steps::TROUBLES)).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn each_advice_about_tables_ends_its_report_in_every_way() {
+    Box::pin(follow_in_every_way(tables::TROUBLES)).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn each_advice_about_upkeep_ends_its_report_in_every_way() {
+    Box::pin(follow_in_every_way(upkeep::TROUBLES)).await;
+}
+
+#[tokio::test]
+#[ignore = "long tier: takes long"]
+async fn each_advice_about_webhooks_ends_its_report_in_every_way() {
+    Box::pin(follow_in_every_way(webhooks::TROUBLES)).await;
 }
 
 /// Returns the seeds of the generated databases.

@@ -8,8 +8,8 @@ use tokio::sync::Notify;
 
 use super::{HOUR, Output, declared, kind};
 use crate::fixture::PATIENCE;
-use crate::warnings::Warnings;
 use crate::support::eager;
+use crate::warnings::Warnings;
 
 #[tokio::test]
 async fn a_handler_is_warned_if_it_goes_on_after_a_plain_step_that_it_does_not_repeat() {
