@@ -272,6 +272,7 @@ CREATE TABLE session (
   sinks text[],
   is_piped boolean,
   is_single_run boolean,
+  unopened_sinks integer[],
   CONSTRAINT session_pkey PRIMARY KEY (id),
   CONSTRAINT an_end_has_a_reason CHECK ((ended_at IS NULL) = (end_reason IS NULL)),
   CONSTRAINT end_reason_is_known CHECK (end_reason = ANY (ARRAY['stopped'::text, 'lost'::text]))
@@ -1243,6 +1244,12 @@ CREATE TABLE stream (
   rank smallint,
   cleared_on text,
   CONSTRAINT stream_pkey PRIMARY KEY (subscription_id)
+);
+
+CREATE TABLE portal_revocation (
+  tenant_hash bytea NOT NULL,
+  generation bigint NOT NULL,
+  CONSTRAINT portal_revocation_pkey PRIMARY KEY (tenant_hash)
 );
 
 -- ALTER TABLE job_completed ADD CONSTRAINT a_completed_job_was_started CHECK (started_at IS NOT NULL) NOT VALID;
