@@ -42,7 +42,8 @@ const LOOK_UPS: &str = "
     create view public.jobs as
       select id, arguments #>> '{}' as label, state::text, due_at from postrider.job
       union all select id, arguments #>> '{}', state::text, null from postrider.job_history;
-    create function public.job_of(text) returns bigint return (select id from jobs where label = $1);
+    create function public.job_of(text) returns bigint
+      return (select id from jobs where label = $1);
     create function public.state_of(text) returns text
       return (select state from jobs where label = $1);
     create function public.event_of(text) returns bigint
@@ -127,8 +128,9 @@ async fn add_sound_work(site: &mut Site) {
     site.declare_type("search").await;
     site.record("partner", 1).await;
     site.outside.forget("partner:1");
-    site.sql("select postrider.record('search.happened', 'person:' || n, '7') from generate_series(1, 3) n")
-        .await;
+    let people = "select postrider.record('search.happened', 'person:' || n, '7')
+        from generate_series(1, 3) n";
+    site.sql(people).await;
     site.work().await;
 
     site.subscribe(subscription("search")).await;

@@ -133,7 +133,7 @@ fn the_advice_of_each_check_and_each_concern_is_followed_by_some_test() {
     assert!(unfollowed.is_empty(), "add a trouble for each of {unfollowed:?}");
 }
 
-/// Tells at once of advice that was reworded, although most ways are followed only in the long tier.
+/// Tells at once of reworded advice, although most ways are followed only in the long tier.
 #[test]
 fn the_words_of_each_way_are_in_some_advice() {
     let source = read(&crates().join("postrider/src"));

@@ -213,7 +213,8 @@ async fn run_group(site: &mut Site, name: &str) {
     let announced = format!("select count(*) = 1 from postrider.event where subject = '{name}'");
     site.probe("select", &announced);
     let age = format!(
-        "update postrider.job_group set created_at = now() - interval '2 days' where name = '{name}';
+        "update postrider.job_group set created_at = now() - interval '2 days'
+         where name = '{name}';
          update postrider.job_history set finished_at = finished_at - interval '2 minutes',
            started_at = started_at - interval '2 minutes',
            created_at = created_at - interval '2 minutes'

@@ -157,11 +157,12 @@ pub(super) fn inbox(memory: Memory, backlog: &Backlog, schema: &Schema) -> Findi
         Finding::ok("inbox", found)
     } else {
         let days = 2 * age / DAY_MS + 1;
+        let table = format!("{}.setting", schema.quoted());
+        // tidy: sql — the operator runs this statement, not the program.
+        let statement = format!("update {table} set inbox_retention = '{days} days'");
         let advice = format!(
             "consumers reject events older than the retention: deliver the waiting events, or \
-             cancel and purge their jobs; or as the schema's owner, run: update {}.setting set \
-             inbox_retention = '{days} days'",
-            schema.quoted()
+             cancel and purge their jobs; or as the schema's owner, run: {statement}"
         );
         Finding::warning("inbox", found, advice)
     };
