@@ -156,7 +156,7 @@ async fn fleet_reports(served: &Served, expected: &[&str]) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes seconds"]
+#[ignore = "long tier: takes long"]
 async fn the_concerns_of_a_fleet_end_with_a_correct_list_and_the_alerts_of_its_database() {
     let main = Program::migrated().await;
     let acme = Program::migrated().await;
