@@ -128,8 +128,9 @@ export interface Delivery<T = unknown> extends Message {
  * The deliveries for one call of a batch handler. When the handler returns, all are completed
  * except those that it has passed to `fail`, and those that are held back.
  *
- * The batch that a handler gets is iterable. A loop over it gives the deliveries in order, and
- * skips those that a failure holds back, also if that failure comes during the loop.
+ * The batch that a handler of an {@link App} gets is iterable. A loop over it gives the deliveries
+ * in order, and skips those that a failure holds back, also if that failure comes during the loop.
+ * Over HTTP none is held back, so loop over `deliveries`.
  * @typeParam T - The type of the events' payloads.
  * @category Handlers
  */

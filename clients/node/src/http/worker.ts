@@ -303,7 +303,7 @@ export class Worker {
    */
   batchSubscription<T = unknown>(
     name: string,
-    handler: (batch: Batch<T> & Iterable<Batch<T>["deliveries"][number]>) => unknown,
+    handler: (batch: Batch<T>) => unknown,
     options: HandlerOptions & {
       /** The most deliveries in one call, from 2 to 1,000. Over HTTP, a call gets at most 500. */
       batch: number;
