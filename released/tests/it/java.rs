@@ -129,7 +129,7 @@ async fn breaks(then: &[PathBuf], now: &[PathBuf], dependencies: &[PathBuf]) -> 
     // Commas also separate an item's parameters.
     while let Some((item, rest)) = listed.split_once(':') {
         let (change, rest) = rest.split_once(',').unwrap_or((rest, ""));
-        if !is_new_option(item, change, &out) {
+        if !is_new_option(item, change, &out) && !is_iterable_by_default(item, change, &out) {
             breaks.push(format!("{item}:{change}"));
         }
         listed = rest;
@@ -145,6 +145,20 @@ fn is_new_option(item: &str, change: &str, report: &str) -> bool {
         && report.lines().any(|line| line.contains(" ANNOTATION: ") && line.contains(&class))
 }
 
+/// Recognizes an interface that has become `Iterable` with a default `iterator`, which japicmp
+/// reports although an implementation needs no new method.
+fn is_iterable_by_default(item: &str, change: &str, report: &str) -> bool {
+    let is_heading = |line: &&str| !line.starts_with('\t') && line.contains(&format!(" {item} "));
+    let after_heading = report.lines().skip_while(|line| !is_heading(line)).skip(1);
+    let changes = Vec::from_iter(after_heading.take_while(|line| line.starts_with('\t')));
+
+    let mut interfaces = changes.iter().filter(|line| line.contains("NEW INTERFACE: "));
+    let is_default = |line: &&str| line.contains(" iterator()") && !line.contains("ABSTRACT(+)");
+    change == "METHOD_ABSTRACT_ADDED_IN_IMPLEMENTED_INTERFACE"
+        && interfaces.all(|line| line.contains(" java.lang.Iterable"))
+        && changes.iter().any(is_default)
+}
+
 #[tokio::test]
 async fn the_java_packages_keep_their_public_items_and_properties() {
     let now = Modules::current().await;
@@ -158,12 +172,19 @@ async fn the_java_packages_keep_their_public_items_and_properties() {
 }
 
 /// A type before and after a change, and whether that is a break.
-const CHANGES: [(&str, &str, bool); 9] = [
+const CHANGES: [(&str, &str, bool); 11] = [
     ("class T { public void f() {} }", "class T {}", true),
     ("class T { public void f(int a, int b) {} }", "class T { public void f(long a) {} }", true),
     ("class T { public void f() {} }", "class T { public void f() throws Exception {} }", true),
     ("class T {}", "final class T {}", true),
     ("interface T {}", "interface T { void f(); }", true),
+    ("interface T {}", "interface T extends Iterable<T> {}", true),
+    (
+        "interface T {}",
+        "interface T extends Iterable<T> { \
+         default java.util.Iterator<T> iterator() { return null; } }",
+        false,
+    ),
     ("class T { void f() {} }", "class T { public void g() {} }", false),
     ("interface T {}", "interface T { default void f() {} }", false),
     ("enum T { A }", "enum T { A, B }", false),
