@@ -406,7 +406,7 @@ const FUNCTIONS_REVISION: i32 = 69;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xcacd_6114_e90e_82b3;
+const FUNCTIONS_HASH: u64 = 0x74e3_3ef4_839f_88cb;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -308,7 +308,7 @@ end
 $$;
 
 -- Runs statements that replace the triggers of a function. A new trigger does not fire for
--- replication, so this keeps what `alter table … enable always trigger` has done.
+-- replication, so this keeps what `enable always trigger` has done.
 create or replace function {schema}.replace_triggers(function text, statements text[]) returns void
   language plpgsql as $$
 declare
