@@ -55,9 +55,18 @@ async fn a_rule_outlasts_the_inbox(site: &mut Site) {
 
 async fn the_kind_of_a_schedule_is_deleted(site: &mut Site) {
     site.admin.declare_kind(kind("digest", 1)).await.unwrap();
-    site.sql("select postrider.set_schedule('digest', 'ann', '0 * * * *', '\"digest\"')").await;
+    site.sql("select postrider.set_schedule('digest', 'ann', '0 0 29 2 *', '\"digest\"')").await;
     site.admin.delete_subscription("digest").await.unwrap();
-    site.wait_an_hour().await;
+    tick(site).await;
+}
+
+/// Brings about a tick of the schedule. One for each hour would come again whenever a test waits.
+async fn tick(site: &Site) {
+    site.sql(
+        "update postrider.schedule
+         set due_at = now(), next_tick_at = now(), counts_from = now() - interval '1 day'",
+    )
+    .await;
 }
 
 /// Returns the app `shop`, without the declarations that it drops.
@@ -114,11 +123,11 @@ pub(super) fn ways() -> Vec<Way> {
                 site.sql("update postrider.setting set inbox_retention = '500 days'").await;
             }
         }),
-        way("declare the kind, or set or delete the schedule", async |site, _| {
+        way("declare the kind, which ends this warning at the next tick", async |site, _| {
             site.handle(kind("digest", 1)).await;
-            site.wait_an_hour().await;
+            tick(site).await;
         }),
-        way("declare the kind, or set or delete the schedule", async |site, report| {
+        way("delete the schedule", async |site, report| {
             for id in site.listed(report.command("postrider schedules list"), "id").await {
                 site.run(&format!("postrider schedules delete {id}")).await;
             }

@@ -155,7 +155,7 @@ async fn the_engines_have_another_master_key(site: &mut Site) {
 }
 
 async fn a_secret_has_an_unknown_master_key(site: &mut Site) {
-    site.keys = OTHER_KEY.to_owned();
+    site.keys = format!("{OTHER_KEY},{MASTER_KEY}");
     create_endpoint(site, "hook", 500).await;
     site.keys = MASTER_KEY.to_owned();
     site.record("hook", 1).await;

@@ -13,8 +13,8 @@ pub(super) async fn problems(admin: &Admin) -> Result<Option<Finding>, Error> {
         let others = if page.next.is_some() { ", and others have problems too" } else { "" };
         let problem = newest.problem.as_deref().unwrap_or_default();
         let found = format!("schedule {} enqueues no jobs{others}: {problem}", newest.id);
-        let advice = "declare the kind, or set or delete the schedule; \
-                      see: postrider schedules list --problems";
+        let advice = "declare the kind, which ends this warning at the next tick; or set or delete \
+                      the schedule; see: postrider schedules list --problems";
         Finding::warning("schedules", found, advice).number("schedule_id", newest.id)
     }))
 }
