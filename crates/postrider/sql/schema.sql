@@ -273,6 +273,7 @@ CREATE TABLE session (
   is_piped boolean,
   is_single_run boolean,
   unopened_sinks integer[],
+  timers jsonb,
   CONSTRAINT session_pkey PRIMARY KEY (id),
   CONSTRAINT an_end_has_a_reason CHECK ((ended_at IS NULL) = (end_reason IS NULL)),
   CONSTRAINT end_reason_is_known CHECK (end_reason = ANY (ARRAY['stopped'::text, 'lost'::text]))
@@ -408,6 +409,7 @@ CREATE TABLE unique_key (
   ended_as job_state,
   portable_hash bytea,
   tenant_hash bigint,
+  timer_time timestamptz,
   CONSTRAINT unique_key_pkey PRIMARY KEY (hash),
   CONSTRAINT hash_is_sha256 CHECK (octet_length(hash) = 32)
 ) WITH (fillfactor=70, autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000);
@@ -1074,6 +1076,9 @@ CREATE TABLE watch_snapshot (
   advanced_at timestamptz NOT NULL DEFAULT clock_timestamp(),
   finished_at timestamptz,
   since timestamptz,
+  forgotten_from timestamptz,
+  forgotten_until timestamptz,
+  memory_form jsonb,
   CONSTRAINT watch_snapshot_pkey PRIMARY KEY (watch_id),
   CONSTRAINT watch_snapshot_watch_id_fkey FOREIGN KEY (watch_id) REFERENCES watch(id) ON DELETE CASCADE,
   CONSTRAINT a_finished_snapshot_keeps_no_key CHECK (finished_at IS NULL OR num_nonnulls(after_key, last_value) = 0)
@@ -1250,6 +1255,17 @@ CREATE TABLE portal_revocation (
   tenant_hash bytea NOT NULL,
   generation bigint NOT NULL,
   CONSTRAINT portal_revocation_pkey PRIMARY KEY (tenant_hash)
+);
+
+CREATE TABLE watch_layout (
+  watch_id integer NOT NULL,
+  table_oid oid NOT NULL,
+  numbers smallint[] NOT NULL,
+  names text[] NOT NULL,
+  types text[] NOT NULL,
+  CONSTRAINT watch_layout_pkey PRIMARY KEY (watch_id),
+  CONSTRAINT watch_layout_watch_id_fkey FOREIGN KEY (watch_id) REFERENCES watch(id) ON DELETE CASCADE,
+  CONSTRAINT each_column_is_whole CHECK (cardinality(names) = cardinality(numbers) AND cardinality(types) = cardinality(numbers))
 );
 
 -- ALTER TABLE job_completed ADD CONSTRAINT a_completed_job_was_started CHECK (started_at IS NOT NULL) NOT VALID;

@@ -277,6 +277,8 @@ const MIGRATIONS: &[Migration<'static>] = &[
     },
     migration!(89, "portal_revocations", "0089_portal_revocations"),
     migration!(90, "unopened_sinks", "0090_unopened_sinks"),
+    migration!(91, "watch_layouts", "0091_watch_layouts"),
+    migration!(92, "timer_memory", "0092_timer_memory"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -343,6 +345,7 @@ const FUNCTIONS: &[&str] = &[
     function!("group_cancel"),
     function!("children"),
     function!("races"),
+    function!("released/races"),
     function!("step_cancellation"),
     function!("step_record"),
     function!("job_control"),
@@ -362,12 +365,15 @@ const FUNCTIONS: &[&str] = &[
     function!("capture"),
     function!("timer_jobs"),
     function!("watch_expressions"),
+    function!("watch_layout"),
     function!("watch_body"),
     function!("watch"),
     function!("watch_state"),
     function!("watch_snapshot"),
     function!("timer_triggers"),
+    function!("timer_rows"),
     function!("timers"),
+    function!("released/timers"),
     function!("adopt_mapping"),
     function!("adopt_decode"),
     function!("adopt_ids"),
@@ -402,11 +408,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 69;
+const FUNCTIONS_REVISION: i32 = 70;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x74e3_3ef4_839f_88cb;
+const FUNCTIONS_HASH: u64 = 0xcf69_5891_9dac_abae;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -82,6 +82,7 @@ mod portal_revocation;
 mod privileges;
 mod pull;
 mod queue;
+mod rehearsal;
 mod replay;
 mod request_key;
 mod retention_rule;
@@ -138,7 +139,8 @@ pub(crate) use idle_check::{IdleCheck, IdleSubscriptions};
 pub(crate) use job::FoundJob;
 pub(crate) use job_bulk::{IdRange, Jobs};
 pub(crate) use job_claim::{
-    AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, ClaimedJob, JobPayload, OwnerClaim,
+    AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, ClaimedJob, EnqueuedJob, JobPayload,
+    OwnerClaim,
 };
 pub(crate) use job_settle::{JobToEnd, JobToReschedule, Settled, Whereabouts};
 pub(crate) use job_step::{FinishedStep, NextRound, StoredRecord, StoredSteps, Waited, Woken};
@@ -157,6 +159,7 @@ pub(crate) use pool::{Reservation, Room};
 pub(crate) use privileges::Lacking;
 use pull::PULL_VERSION;
 pub(crate) use pull::{PullOpening, Pullable, RetryState, WorkerLease};
+pub(crate) use rehearsal::{NO_TOKEN, ToDrop};
 pub(crate) use sample::AfterSample;
 pub(crate) use schedule::{DueSchedule, SchedulePlan};
 pub(crate) use session::Renewed;

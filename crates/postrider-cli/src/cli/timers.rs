@@ -81,6 +81,9 @@ pub(super) struct SetArgs {
     /// Also give a job to existing rows whose time has passed. Those run at once.
     #[arg(long)]
     include_past: bool,
+    /// Skip a time that has passed longer ago than this, such as 1d.
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    expires_after: Option<Duration>,
     /// Print the SQL of the triggers without running it.
     #[arg(long)]
     dry_run: bool,
@@ -112,6 +115,7 @@ async fn set(args: SetArgs, context: &Context) -> Result<(), Failure> {
     timer.after = args.after;
     timer.key = args.key;
     timer.include_past = args.include_past;
+    timer.expires_after = args.expires_after;
 
     let admin = context.admin().await?;
     if args.dry_run {

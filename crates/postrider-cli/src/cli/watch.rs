@@ -40,10 +40,12 @@ const UNWATCH_HELP: &str = "Example:\n  postrider unwatch orders order.changed";
 
 const REWATCH_HELP: &str = "\
 Recreates the table's triggers with the current column names. If the table has
-replaced a watched one, the watches move to it. Use --change for a statement
-that the triggers would block: it runs after they are dropped and before they
-are recreated, all in one transaction. The table's timers then look at every
-row again.
+replaced a watched one, the watches move to it. The table's timers then look at
+every row again, and set the jobs that they have missed. They repeat no run.
+
+The triggers of a watch with --named-only keep its columns from being dropped
+or getting another type. Pass such a statement as --change: it runs after they
+are dropped and before they are recreated, all in one transaction.
 
 Examples:
   postrider rewatch orders

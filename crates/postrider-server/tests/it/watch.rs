@@ -23,7 +23,10 @@ async fn a_table_is_watched_listed_examined_mended_and_unwatched() {
     let told = told.says("run: postrider rewatch");
     assert!(told.out.contains("warning"), "{told:?}");
     program.ok(&["rewatch", "public.orders"]).await.says("rewatched public.orders");
-    program.client.batch_execute("alter table public.orders drop status cascade").await.unwrap();
+    program.client.batch_execute("alter table public.orders drop status").await.unwrap();
+    program.ok(&["doctor"]).await.says("watched columns have been dropped: status");
+    let drop = "drop trigger postrider_watch_1_update on public.orders";
+    program.client.batch_execute(drop).await.unwrap();
     program.run(&["doctor"]).await.code(1).says("a trigger is missing");
     program
         .ok(&["rewatch", "public.orders", "--change", "alter table public.orders add note text"])

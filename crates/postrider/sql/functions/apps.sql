@@ -160,28 +160,63 @@ create or replace function {schema}.resume_declared(objects text[]) returns void
   where d.paused_at is not null and d.object = any(objects);
 $$;
 
+-- Returns the ids of the earlier versions of an app that declares these objects.
+create or replace function {schema}.earlier_apps(name text, objects text[]) returns uuid[]
+  language plpgsql stable as $$
+declare
+  -- Different apps may well declare one watch, so that tells less than a subscription does.
+  marks text[] := coalesce(
+    nullif(array(select o from unnest(objects) o where starts_with(o, 'subscription ')), '{}'),
+    objects);
+begin
+  return array(
+    select distinct d.app_id from {schema}.app_declaration d
+    where d.app_name = name or d.app_name is null and d.object in (select unnest(marks))
+    order by d.app_id);
+end
+$$;
+
+-- Lists the subscriptions, kinds and timers that a start with these objects would drop, unless a
+-- process of another app or without one runs them. An app without a name that shares nothing may be
+-- a version of any other without a name, so theirs are listed as not certain.
+create or replace function {schema}.objects_to_drop(app_name text, objects text[])
+  returns table (sort text, name text, id integer, is_certain boolean)
+  language sql stable security definer set search_path = pg_catalog, pg_temp set jit = off as $$
+  select o.sort, o.name, o.id, own.ids <> '{}'
+  from {schema}.earlier_apps(objects_to_drop.app_name, objects) own(ids)
+  join {schema}.app_declaration d on d.app_id = any(own.ids)
+    or own.ids = '{}' and objects_to_drop.app_name is null and d.app_name is null
+  join {schema}.declarable_objects() o on o.object = d.object
+  where o.sort in ('subscription', 'job kind', 'timer') and o.object <> all(objects_to_drop.objects)
+    and not exists (
+      select from {schema}.session s
+      left join {schema}.app_session a on a.session_id = s.id
+      where s.ended_at is null and s.expires_at >= now() and case
+        when a.app_id is not null then a.app_id <> d.app_id and o.object = any(a.objects)
+        -- A session of a fleet's database has its app in that of the process's lease.
+        else o.sort <> 'timer'
+          and not exists (
+            select from {schema}.app_session b join {schema}.session t on t.id = b.session_id
+            where t.name = s.name and t.ended_at is null)
+          and exists (
+            select from {schema}.registration r where r.session_id = s.id and r.subscription_id = o.id)
+        end)
+$$;
+
 -- Stores what a start declares, and returns the id of its app with those objects. The periodic jobs
 -- that it has `disabled` count as dropped and pause, whoever has declared them.
 create or replace function {schema}.declare_app(
   name text, labels text[], disabled text[], pauses boolean, out id uuid, out objects text[])
   language plpgsql security definer set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
-  marks text[];
   earlier_ids uuid[];
 begin
   lock table {schema}.app_declaration in exclusive mode;
   delete from {schema}.app_declaration d
     where d.object not in (select o.object from {schema}.declarable_objects() o);
 
-  -- Different apps may well declare one watch, so that tells less than a subscription does.
   objects := {schema}.objects_labelled(labels);
-  marks := array(select o from unnest(objects) o where starts_with(o, 'subscription '));
-  marks := coalesce(nullif(marks, '{}'), objects);
-
-  earlier_ids := array(
-    select distinct d.app_id from {schema}.app_declaration d
-    where d.app_name = name or d.app_name is null and d.object in (select unnest(marks))
-    order by d.app_id);
+  earlier_ids := {schema}.earlier_apps(name, objects);
   id := coalesce(earlier_ids[1], gen_random_uuid());
 
   update {schema}.app_declaration d

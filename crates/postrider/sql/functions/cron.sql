@@ -96,15 +96,40 @@ begin
 end
 $$;
 
--- Returns whether a name is one of the IANA time zones. PostgreSQL also takes abbreviations and
--- POSIX rules, which engines do not. Its list of names takes too long to read.
+-- Returns whether a name is one of the IANA time zones, in any case, as engines read them. The colon
+-- keeps PostgreSQL from taking it for an abbreviation or a POSIX rule. Its list of names takes too
+-- long to read.
 create or replace function {schema}.is_time_zone(name text) returns boolean
   language plpgsql stable as $$
 begin
-  return (name ~ '^(UTC|Etc/GMT([+-]([0-9]|1[0-2])|-1[34]))$'
-      or name ~ '^[A-Z][A-Za-z]+(/[A-Za-z_-]+){1,2}$' and name !~* '^(posix|right)/')
-    and now() at time zone name is not null;
+  return name ~ '^[A-Za-z][A-Za-z0-9_+-]*(/[A-Za-z][A-Za-z0-9_+-]*){0,2}$'
+    and name !~* '^(posix|right/|localtime|factory)'
+    and now() at time zone (':' || name) is not null;
 exception when invalid_parameter_value then
   return false;
+end
+$$;
+
+-- Returns when the clocks of a zone first show a time, or when they skip it. Engines place the ticks
+-- of periodic jobs and schedules in the same way, whereas `at time zone` takes the later hour.
+create or replace function {schema}.instant_of(local timestamp, zone_name text) returns timestamptz
+  language plpgsql stable as $$
+declare
+  zone text := ':' || zone_name;
+  usual timestamptz := local at time zone zone;
+  -- This has the offset from before a change of the clocks.
+  earlier timestamptz := ((local - interval '24 hours') at time zone zone) + interval '24 hours';
+  skipped interval;
+begin
+  if local is null or earlier at time zone zone = local then
+    return earlier;
+  elsif usual at time zone zone = local then
+    return usual;
+  end if;
+
+  skipped := (usual at time zone zone) - local;
+  return (
+    select min(t) from generate_series(date_trunc('minute', usual - skipped), usual, '1 minute') t
+    where t at time zone zone >= local);
 end
 $$;

@@ -426,7 +426,8 @@ begin
 
   if deletes then
     perform {schema}.split_off_completed(ids);
-    delete from {schema}.unique_key u where u.job_id = any(ids);
+    -- A timer's key goes with its row. Without it, a repair would give that row another job.
+    delete from {schema}.unique_key u where u.job_id = any(ids) and u.timer_time is null;
     delete from {schema}.job_history h where h.id = any(ids);
     delete from {schema}.job_attempt a where a.job_id = any(ids);
   else

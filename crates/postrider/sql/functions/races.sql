@@ -4,8 +4,11 @@
 -- Looks at an open wait of a running job again. Returns its `result` if it is over, and otherwise
 -- the `delay` until its deadline. That is zero if the deadline has passed, but an earlier event may
 -- still be on its way. A sleep waits for those too if they may end a wait that races it.
+--
+-- If a rival has ended at `rival_at`, the delay is also zero until no earlier event can turn up.
 create or replace function {schema}.review_wait(
-  job_id bigint, token bigint, name text, shift interval, out result jsonb, out delay interval)
+  job_id bigint, token bigint, name text, shift interval, rival_at timestamptz,
+  out result jsonb, out delay interval)
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set enable_seqscan = off
   set jit = off set plan_cache_mode = force_generic_plan as $$
@@ -37,6 +40,37 @@ begin
   end if;
 
   delay := greatest(w.due_at - at, '0');
+  if rival_at is not null and w.kind is null and w.type is not null
+      and (judged.verdict <> 'waiting' or {schema}.has_unlisted_events(rival_at)) then
+    delay := '0';
+  end if;
+end
+$$;
+
+-- Returns when a wait of a job has ended. For an open condition, returns when it may have come true:
+-- at the first event since its last check. A change without an event counts as before any deadline.
+create or replace function {schema}.wait_ended_at(job_id bigint, name text) returns timestamptz
+  language plpgsql stable security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  w {schema}.job_step;
+  changed_at timestamptz;
+begin
+  select * into strict w from {schema}.job_step s
+    where s.job_id = wait_ended_at.job_id and s.name = wait_ended_at.name;
+  if w.finished_at is not null then
+    return {step_ended_at(step => w)};
+  end if;
+
+  select min(next.occurred_at) into changed_at
+    from unnest({schema}.wait_streams(w)) s(hash)
+    cross join lateral (
+      select x.occurred_at from {schema}.listed_event x
+      where x.subject_hash = s.hash and x.id > w.listed_up_to order by x.id limit 1) next;
+
+  return least(clock_timestamp(), w.due_at, coalesce(changed_at, (
+    select min(s.due_at) - interval '1 microsecond' from {schema}.job_step s
+    where s.job_id = w.job_id and (s.finished_at is null and s.kind is null) is true)));
 end
 $$;
 

@@ -16,15 +16,15 @@ begin
     returning c.*)
   insert into {schema}.unique_key as u
     (hash, job_id, enqueued_at, looked_at, earlier_job_ids, kept_until, ended_as, portable_hash,
-      tenant_hash)
+      tenant_hash, timer_time)
   select adopt_unique_key.hash, c.job_id, c.enqueued_at, c.looked_at, c.earlier_job_ids,
-    c.kept_until, c.ended_as, adopt_unique_key.portable_hash, c.tenant_hash
+    c.kept_until, c.ended_as, adopt_unique_key.portable_hash, c.tenant_hash, c.timer_time
   from copied c
   on conflict on constraint unique_key_pkey do update
     set (job_id, enqueued_at, earlier_job_ids, kept_until, ended_as, portable_hash,
-      tenant_hash) = (excluded.job_id,
+      tenant_hash, timer_time) = (excluded.job_id,
       excluded.enqueued_at, excluded.earlier_job_ids, excluded.kept_until, excluded.ended_as,
-      adopt_unique_key.portable_hash, excluded.tenant_hash)
+      adopt_unique_key.portable_hash, excluded.tenant_hash, excluded.timer_time)
     where u.enqueued_at < excluded.enqueued_at;
 end
 $$;
@@ -186,6 +186,8 @@ declare
   claim {schema}.tenant_move_claim;
   early {schema}.job;
   standing bigint;
+  early_time timestamptz;
+  early_kept_until timestamptz;
 begin
   for claim in
     select * from {schema}.tenant_move_claim c order by c.job_id limit {schema}.tenant_rows_max()
@@ -205,10 +207,26 @@ begin
     select * into early from {schema}.job j where j.id = claim.job_id for no key update;
     continue when not found;
 
+    select u.timer_time, u.kept_until into early_time, early_kept_until
+      from {schema}.unique_key u where u.job_id = early.id;
     delete from {schema}.unique_key u where u.job_id = early.id and u.hash <> claim.portable_hash;
+
+    -- A timer's row was copied with its triggers on, and its time has had its run.
+    if exists (
+        select from {schema}.unique_key u
+        where u.hash = claim.portable_hash
+          and {schema}.timer_is_near(u.timer_time, early_time, '1 second')
+          and not exists (select from {schema}.job j
+            where j.id = u.job_id and {schema}.unique_state(j.id, j.state) = 'pending')) then
+      perform {schema}.cancel_waiting_jobs(array[early.id], 'replaced', 'its time has had its run');
+      continue;
+    end if;
+
     standing := {schema}.claim_unique_key(claim.portable_hash, early.id, claim.states,
       claim.unique_for, early.created_at, claim.replaces, claim.portable_hash,
       hashtextextended(early.tenant, 0));
+    update {schema}.unique_key u set (timer_time, kept_until) = (early_time, early_kept_until)
+      where u.hash = claim.portable_hash and early_time is not null;
     continue when standing is null;
 
     update {schema}.job j

@@ -71,7 +71,9 @@ begin
   update {schema}.job_step set since = greatest(since - span, clock_timestamp())
     where kind = 'failure' and since > now();
   update {schema}.lane_call set due_at = due_at - span;
-  update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span;
+  -- The time that a timer remembers is its row's, which stays.
+  update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span
+    where timer_time is null;
   update {schema}.fanout_failure set retry_at = retry_at - span;
   update {schema}.periodic set next_due_at = next_due_at - span;
   update {schema}.schedule set due_at = due_at - span, counts_from = counts_from - span,

@@ -1,12 +1,34 @@
 -- Sets, moves and cancels the job of a row that a timer follows.
 --
 -- These functions know a row as JSON: `ids` is its primary key as texts, `time` the timer's column,
--- and `arguments`, `key` and `tenant` are those of its job. The job is unique by `ids`, and the
--- header `postrider-timer` has the time for which it was set.
+-- and `arguments`, `key`, `tenant` and perhaps `deadline` are those of its job. The job is unique by
+-- `ids`. Its header `postrider-timer` has the time for which it was set, and so has its key, which
+-- outlasts the job's history.
 --
 -- The row's lock makes its writers take turns. A writer then changes the job, so a claim comes either
 -- after its commit, or first. In the second case the job is left alone, and the writer sets a new
 -- one. `tests/it/worlds/timer.world` tries each order.
+
+-- Obsolete signatures, dropped in the transaction that replaces their callers.
+drop function if exists {schema}.timer_cover({schema}.subscription, interval, timestamptz, jsonb),
+  {schema}.timer_cover_piece({schema}.watch, jsonb[]);
+
+create or replace function {schema}.timer_kind_name(w {schema}.watch) returns text
+  language sql immutable as $$ select substr(w.type, length('timer:') + 1) collate "default" $$;
+
+-- Returns how long after its row's time a job is due. A day has 24 hours in any time zone.
+create or replace function {schema}.timer_shift(w {schema}.watch) returns interval
+  language sql immutable as $$ select (w.timer ->> 'shift_ms')::bigint * interval '1 ms' $$;
+
+-- Returns how long after a row's time both that and its job's due time have passed.
+create or replace function {schema}.timer_lag(w {schema}.watch) returns interval
+  language sql immutable as $$ select greatest({schema}.timer_shift(w), interval '0') $$;
+
+-- Returns how long after a row's time its job expires, or null.
+create or replace function {schema}.timer_expiry(w {schema}.watch) returns interval
+  language sql immutable as $$
+  select {schema}.timer_lag(w) + (w.timer ->> 'expires_after_ms')::bigint * interval '1 ms'
+$$;
 
 -- Returns the job kind that has or had a name, or nulls.
 create or replace function {schema}.timer_kind(name text, out kind {schema}.subscription)
@@ -37,6 +59,55 @@ create or replace function {schema}.timer_due_at(followed jsonb, shift interval)
     when (followed ->> 'time')::timestamptz < now() - interval '100 years' then now()
     when (followed ->> 'time')::timestamptz < now() + interval '100 years'
       then greatest((followed ->> 'time')::timestamptz + shift, now()) end
+$$;
+
+create or replace function {schema}.timer_has_expired(followed jsonb) returns boolean
+  language sql stable as $$ select ((followed ->> 'deadline')::timestamptz <= now()) is true $$;
+
+-- Returns whether a write has left a time as it was. Many drivers keep only milliseconds, and some
+-- only seconds, so a row that is read and saved again has lost the rest.
+create or replace function {schema}.timer_is_same_time(former timestamptz, written timestamptz)
+  returns boolean language sql stable as $$
+  select former is not distinct from written
+    or (written = date_trunc('milliseconds', former) or written = former::timestamptz(3)
+      or written = date_trunc('second', former)) is true
+$$;
+
+-- Returns whether a remembered time stands for a row's time. It makes no sum with the row's, which
+-- may be at the end of the calendar.
+create or replace function {schema}.timer_is_near(
+  remembered timestamptz, row_time timestamptz, tolerance interval) returns boolean
+  language sql stable as $$
+  select (row_time = remembered
+    or row_time > remembered - tolerance and row_time < remembered + tolerance) is true
+$$;
+
+-- Returns until when a key remembers its row's time. That is a day longer than comparisons rely on.
+create or replace function {schema}.timer_kept_until(row_time timestamptz, due timestamptz)
+  returns timestamptz language sql stable as $$
+  select greatest(row_time, due) + interval '31 days'
+$$;
+
+-- Notes in a row's key that its time has a job. `job_id` is used only if the row has no key yet.
+create or replace function {schema}.timer_remember(
+  kind {schema}.subscription, followed jsonb, due timestamptz, job_id bigint) returns void
+  language plpgsql as $$
+declare
+  identity jsonb := {schema}.timer_identity(followed);
+  row_time timestamptz := followed ->> 'time';
+begin
+  insert into {schema}.unique_key as u
+    (hash, job_id, enqueued_at, looked_at, timer_time, kept_until, portable_hash, tenant_hash)
+  values ({schema}.unique_hash(to_jsonb(kind.id), identity), timer_remember.job_id, now(), now(),
+    row_time, {schema}.timer_kept_until(row_time, due),
+    {schema}.unique_hash(to_jsonb(coalesce(kind.former_names[1], kind.name)), identity),
+    hashtextextended(followed ->> 'tenant', 0))
+  on conflict on constraint unique_key_pkey do update
+    set (timer_time, kept_until, tenant_hash)
+      = (excluded.timer_time, excluded.kept_until, excluded.tenant_hash)
+    where (u.timer_time, u.tenant_hash) is distinct from (excluded.timer_time, excluded.tenant_hash)
+      or u.kept_until is null;
+end
 $$;
 
 -- Returns the newest job of a row, and then the earlier ones that may be unfinished.
@@ -79,7 +150,7 @@ $$;
 drop function if exists {schema}.cancel_waiting_jobs(bigint[], text);
 
 -- Cancels the waiting ones of some jobs, and returns how many they were. `words` replace the error
--- of an earlier attempt.
+-- of an earlier attempt. Their keys forget their times, which have had no run.
 create or replace function {schema}.cancel_waiting_jobs(
   ids bigint[], why {schema}.end_reason, words text) returns integer language plpgsql as $$
 declare
@@ -89,22 +160,25 @@ begin
   foreach one in array waiting loop
     update {schema}.job j set last_error = words where j.id = one and j.last_error is not null;
     perform {schema}.cancel_enqueued(one, why, words);
+    update {schema}.unique_key u set timer_time = null, kept_until = null
+      where u.job_id = one and u.timer_time is not null;
   end loop;
   return cardinality(waiting);
 end
 $$;
 
--- Cancels the job of a row, and returns whether one was waiting.
+-- Cancels the job of a row and forgets its time. Returns whether a job was waiting.
 create or replace function {schema}.timer_cancel(
   kind {schema}.subscription, followed jsonb, reason text) returns boolean
   language plpgsql as $$
 declare
   ids bigint[] := {schema}.timer_job_ids(kind, followed);
-  own_hash bytea;
+  own_hash bytea := {schema}.unique_hash(to_jsonb(kind.id), {schema}.timer_identity(followed));
+  is_moving boolean := {schema}.tenant_is_moving(followed ->> 'tenant');
+  was_waiting boolean;
 begin
   -- An older snapshot may not show the row's job. Trying to take its key then fails with 40001.
   if ids is null and current_setting('transaction_isolation') <> 'read committed' then
-    own_hash := {schema}.unique_hash(to_jsonb(kind.id), {schema}.timer_identity(followed));
     insert into {schema}.unique_key (hash, job_id, enqueued_at, looked_at)
       values (own_hash, 0, now(), now()) on conflict do nothing;
     delete from {schema}.unique_key u where u.hash = own_hash and u.job_id = 0;
@@ -112,7 +186,7 @@ begin
 
   -- The job may still be on its way from another database. A claim without states asks
   -- `tenant_pass_drop_duplicates` to cancel it.
-  if ({schema}.tenant_moving()).is_target and {schema}.tenant_is_moving(followed ->> 'tenant') then
+  if is_moving and ({schema}.tenant_moving()).is_target then
     insert into {schema}.tenant_move_claim (job_id, portable_hash, states, replaces)
       values (nextval('{schema_in_literal}.job_id_seq'),
         {schema}.unique_hash(to_jsonb(coalesce(kind.former_names[1], kind.name)),
@@ -120,7 +194,14 @@ begin
         '{}', true);
   end if;
 
-  return {schema}.cancel_waiting_jobs(ids, 'obsolete', reason) > 0;
+  was_waiting := {schema}.cancel_waiting_jobs(ids, 'obsolete', reason) > 0;
+
+  -- A row that leaves with its tenant still needs its memory in the other database.
+  if ids is not null and not was_waiting and not is_moving then
+    update {schema}.unique_key u set timer_time = null, kept_until = null
+      where u.hash = own_hash and u.timer_time is not null;
+  end if;
+  return was_waiting;
 end
 $$;
 
@@ -176,6 +257,11 @@ begin
       kind.id, kind.lane_by, followed ->> 'tenant', followed ->> 'key', false),
     place => case when kind.lane_on_failure is not null then new_id end)}
   select a.id into new_id from added a;
+
+  perform {schema}.timer_remember(kind, followed, due, new_id);
+  if followed ? 'deadline' then
+    perform {schema}.set_expiry(new_id, (followed ->> 'deadline')::timestamptz, null);
+  end if;
   return true;
 end
 $$;
@@ -202,8 +288,12 @@ declare
   -- The version of the job that was found without steps. Only that version is moved.
   seen record;
   moved record;
+  row_time timestamptz := followed ->> 'time';
+  deadline timestamptz := followed ->> 'deadline';
+  kept timestamptz := {schema}.timer_kept_until(row_time, due);
+  new_key uuid;
 begin
-  select j.id, j.xmin into seen
+  select j.id, j.xmin, j.headers ->> 'postrider-timer' as time into seen
     from {schema}.job j
     where j.id = (
         select u.job_id from {schema}.unique_key u
@@ -214,11 +304,14 @@ begin
       and ((j.key, j.tenant) = (followed ->> 'key', followed ->> 'tenant')) is true
       and (select true from {schema}.job_step x where x.job_id = j.id and x.name <> '' limit 1) is null;
 
+  if not {schema}.timer_is_same_time(seen.time::timestamptz, row_time) then
+    new_key := gen_random_uuid();
+  end if;
+
   update {schema}.job j
-    set due_at = due, arguments = followed -> 'arguments',
+    set due_at = due, start_by = deadline, arguments = followed -> 'arguments',
       headers = jsonb_build_object('postrider-timer', followed -> 'time'),
-      idempotency_key = case when j.headers -> 'postrider-timer' = followed -> 'time'
-        then j.idempotency_key else gen_random_uuid() end
+      idempotency_key = coalesce(new_key, j.idempotency_key)
     where j.id = seen.id and j.xmin = seen.xmin
     returning j.subscription_id, j.lane_id, j.due_at into moved;
   if not found then
@@ -227,6 +320,7 @@ begin
     {call_lanes(jobs => (select moved.subscription_id, moved.lane_id, moved.due_at))};
   end if;
 
+  update {schema}.unique_key u set timer_time = row_time, kept_until = kept where u.job_id = seen.id;
   if due <= clock_timestamp() then
     perform {schema}.timer_wake();
   end if;
@@ -249,7 +343,8 @@ begin
     if ids is not null and not is_new then
       earlier_ids := array(
         select j.id from {schema}.job j
-        where j.id = any(ids) and j.headers -> 'postrider-timer' <> followed -> 'time');
+        where j.id = any(ids) and not {schema}.timer_is_same_time(
+          (j.headers ->> 'postrider-timer')::timestamptz, (followed ->> 'time')::timestamptz));
       ids := array(select unnest(ids) except select unnest(earlier_ids));
     end if;
 
@@ -271,91 +366,96 @@ begin
 end
 $$;
 
+-- Returns whether a job that has not been tried yet differs from its row, or from its `due` time if
+-- that is given. A snooze takes `attempt` back to zero.
+create or replace function {schema}.timer_needs_adjusting(
+  job_id bigint, followed jsonb, due timestamptz) returns boolean language plpgsql stable as $$
+begin
+  perform from {schema}.job j
+    where j.id = job_id and j.attempt = 0
+      and ((j.arguments, j.key, j.tenant)
+          <> (followed -> 'arguments', followed ->> 'key', followed ->> 'tenant')
+        or due is not null and (greatest(j.due_at, now()), j.start_by)
+          is distinct from (due, (followed ->> 'deadline')::timestamptz));
+  if not found then
+    return false;
+  end if;
+  return not exists (select from {schema}.job_attempt a where a.job_id = timer_needs_adjusting.job_id);
+end
+$$;
+
+-- Brings the job of a row up to date, although its time has not changed. It creates no further run.
+create or replace function {schema}.timer_adjust(
+  kind {schema}.subscription, followed jsonb, due timestamptz, job_id bigint) returns void
+  language plpgsql as $$
+begin
+  if {schema}.timer_needs_adjusting(job_id, followed, due) then
+    if not {schema}.timer_move(kind.name collate "default", followed, due) then
+      perform {schema}.timer_replace(kind, followed, due, false, true);
+    end if;
+  end if;
+  perform {schema}.timer_remember(kind, followed, due, job_id);
+end
+$$;
+
+-- Returns the id of the job that a row's time has or has had, or null.
+create or replace function {schema}.timer_served_by(kind {schema}.subscription, followed jsonb)
+  returns bigint language plpgsql as $$
+declare
+  ids bigint[] := {schema}.timer_job_ids(kind, followed);
+begin
+  if ids is null then
+    return null;
+  end if;
+
+  -- Whoever is cancelling the job clears its key too.
+  perform {schema}.lock_waiting_jobs(ids);
+  return (
+    select u.job_id from {schema}.unique_key u
+    where u.hash = {schema}.unique_hash(to_jsonb(kind.id), {schema}.timer_identity(followed))
+      and {schema}.timer_is_near(u.timer_time, (followed ->> 'time')::timestamptz, '1 second'));
+end
+$$;
+
 -- Follows any change of a row. `former` is null for an insert, and `followed` for a delete.
 create or replace function {schema}.timer_change(
   kind {schema}.subscription, shift interval, former jsonb, followed jsonb) returns void
   language plpgsql as $$
 declare
   due timestamptz := {schema}.timer_due_at(followed, shift);
-  is_new boolean := former -> 'time' is distinct from followed -> 'time';
-  -- A time that stays the same has had its run, unless that is still ahead.
-  needs_job boolean := is_new or due > clock_timestamp();
-  was_waiting boolean;
+  is_new boolean := not {schema}.timer_is_same_time(
+    (former ->> 'time')::timestamptz, (followed ->> 'time')::timestamptz);
+  served_by bigint;
+  needs_job boolean;
 begin
+  if not is_new and former - '{time,deadline}'::text[] = followed - '{time,deadline}'::text[] then
+    return;
+  elsif due is not null and (former is null or not is_new) then
+    served_by := {schema}.timer_served_by(kind, coalesce(former, followed));
+  end if;
+
+  -- A delete makes a timer forget its row. So this one is a copy: it was restored, or has moved here.
+  if former is null and served_by is not null then
+    perform {schema}.timer_adjust(kind, followed, due, served_by);
+    return;
+  elsif is_new and {schema}.timer_has_expired(followed) then
+    due := null;
+  end if;
+
+  -- A time that stays the same needs a job only if a snapshot has yet to give it one.
+  needs_job := is_new or served_by is null and due > clock_timestamp();
   if former is not null and (due is null or former -> 'ids' <> followed -> 'ids') then
-    was_waiting := {schema}.timer_cancel(kind, former, case
+    needs_job := {schema}.timer_cancel(kind, former, case
       when followed is null then 'its row was deleted'
+      when followed ->> 'time' is not null and {schema}.timer_has_expired(followed)
+        then 'its row has a time that has long passed'
       when due is null then 'its row has no time any more'
-      else 'its row has changed' end);
-    needs_job := needs_job or was_waiting;
+      else 'its row has changed' end) or needs_job;
   end if;
 
   if due is not null then
     perform {schema}.timer_replace(kind, followed, due, needs_job, is_new);
+    perform {schema}.timer_remember(kind, followed, due, served_by) where served_by is not null;
   end if;
 end
 $$;
-
--- Gives a row that a snapshot has locked the job that it should have.
---
--- It gets no new job for a time that has had one, unless the timer has cancelled that. Nor does it
--- get one if both its time and its job's had passed by `since`, when the snapshot began.
-create or replace function {schema}.timer_cover(
-  kind {schema}.subscription, shift interval, since timestamptz, followed jsonb) returns void
-  language plpgsql as $$
-declare
-  due timestamptz := {schema}.timer_due_at(followed, shift);
-  is_ahead boolean :=
-    (followed ->> 'time')::timestamptz >= since - greatest(shift, interval '0');
-  newest_id bigint := ({schema}.timer_job_ids(kind, followed))[1];
-  unfinished {schema}.job;
-  has_had_job boolean := false;
-begin
-  if newest_id is not null then
-    select * into unfinished from {schema}.job j where j.id = newest_id;
-    has_had_job := coalesce(unfinished.headers -> 'postrider-timer' = followed -> 'time', (
-      -- An erasure removes the headers.
-      select (h.headers is null or h.headers -> 'postrider-timer' = followed -> 'time')
-        and (h.state <> 'cancelled' or {reason_of(job => h)} not in ('obsolete', 'replaced'))
-      from {schema}.job_history h where h.id = newest_id limit 1), false);
-  end if;
-
-  if due is null or not (is_ahead or has_had_job) then
-    if newest_id is not null then
-      perform {schema}.timer_cancel(kind, followed, 'its row has changed');
-    end if;
-    return;
-  end if;
-
-  -- A job that is right, or has started, stays as it is. A snooze takes `attempt` back to zero.
-  if has_had_job and (unfinished.attempt is distinct from 0
-      or (greatest(unfinished.due_at, now()), unfinished.arguments, unfinished.key, unfinished.tenant)
-        = (due, followed -> 'arguments', followed ->> 'key', followed ->> 'tenant')
-      or exists (select from {schema}.job_attempt a where a.job_id = newest_id)) then
-    return;
-  end if;
-
-  if unfinished.id is null or not {schema}.timer_move(kind.name collate "default", followed, due) then
-    perform {schema}.timer_replace(kind, followed, due, not has_had_job, not has_had_job);
-  end if;
-end
-$$;
-
--- Covers the rows of a piece of a snapshot.
-create or replace function {schema}.timer_cover_piece(w {schema}.watch, piece jsonb[]) returns void
-  language plpgsql as $$
-declare
-  kind {schema}.subscription := {schema}.timer_kind({schema}.timer_kind_name(w));
-begin
-  perform {schema}.timer_cover(kind, {schema}.timer_shift(w), coalesce(s.since, now()), followed)
-  from {schema}.watch_snapshot s, unnest(piece) followed
-  where s.watch_id = w.id;
-end
-$$;
-
-create or replace function {schema}.timer_kind_name(w {schema}.watch) returns text
-  language sql immutable as $$ select substr(w.type, length('timer:') + 1) collate "default" $$;
-
--- Returns how long after its row's time a job is due. A day has 24 hours in any time zone.
-create or replace function {schema}.timer_shift(w {schema}.watch) returns interval
-  language sql immutable as $$ select (w.timer ->> 'shift_ms')::bigint * interval '1 ms' $$;

@@ -2,16 +2,39 @@
 --
 -- Like that of any watch it calls no foreign code, survives renames, and does not fail a write.
 
+-- Returns the expression for a row's time, or null if the table has no such column any more.
+create or replace function {schema}.timer_time_expression(
+  w {schema}.watch, relation regclass, names jsonb, row_name text)
+  returns text language plpgsql stable as $$
+declare
+  time_column text := names ->> w.columns[1];
+  type regtype := ({schema}.watch_type(relation, time_column)).id;
+  value text;
+begin
+  if type is null then
+    return null;
+  end if;
+
+  value := format('(%s #>> ''{}'')', {schema}.watch_value(relation, time_column, row_name));
+  return case
+    when type = 'timestamptz'::regtype then value || '::timestamptz'
+    when type = any('{timestamp,date}'::regtype[]) then format('%s.instant_of(%s::timestamp, %L)',
+      {schema_literal}, value, w.timer ->> 'time_zone') end;
+end
+$$;
+
 -- Returns the expression that describes a row as `timer_jobs.sql` knows it. Unless `has_time` is
--- set, it leaves out the time, which is the only part that can fail.
+-- set, it leaves out the time, which is the only part that can fail. A row `is_unreadable` while its
+-- table lacks the timer's column or a primary key, as in the middle of a migration.
 create or replace function {schema}.timer_expression(
   w {schema}.watch, relation regclass, names jsonb, row_name text, has_time boolean)
   returns text language plpgsql stable as $$
 declare
-  time_column text := names ->> w.columns[1];
   known record := {schema}.watch_key_labels(relation, names);
   key text := {schema}.watch_template(w.subject, known.names, row_name);
   tenant text := {schema}.watch_template(w.tenant, known.names, row_name);
+  row_time text := {schema}.timer_time_expression(w, relation, names, row_name);
+  further text := '';
 begin
   if not {schema}.watch_is_plain(w.subject, relation, names) then
     key := format('%s.watch_fit(%s, 1024)', {schema_literal}, key);
@@ -20,20 +43,21 @@ begin
     tenant := format('%s.watch_fit(%s, 255)', {schema_literal}, tenant);
   end if;
 
+  if row_time is null or known.labels = '{}' then
+    further := ', ''is_unreadable'', true';
+  elsif has_time and w.timer ? 'expires_after_ms' then
+    further := format(', ''deadline'', %s + %s * interval ''1 ms''', row_time,
+      (extract(epoch from {schema}.timer_expiry(w)) * 1000)::bigint);
+  end if;
+
   return format(
     'jsonb_build_object(''ids'', array[%s]::text[], ''arguments'', %s, ''key'', %s,'
-    ' ''tenant'', %s, ''time'', %s)',
+    ' ''tenant'', %s, ''time'', %s%s)',
     (select string_agg(format('format(''%%s'', %s.%I)', row_name, known.names ->> k.label), ', '
        order by k.place)
      from unnest(known.labels) with ordinality k(label, place)),
     {schema}.watch_object(relation, known.labels, known.names, row_name), key, tenant,
-    case
-      when time_column is null or not has_time then 'null'
-      when ({schema}.watch_type(relation, time_column)).id = 'timestamptz'::regtype
-        then format('(%s #>> ''{}'')::timestamptz',
-          {schema}.watch_value(relation, time_column, row_name))
-      else format('(%s #>> ''{}'')::timestamp at time zone %L',
-        {schema}.watch_value(relation, time_column, row_name), w.timer ->> 'time_zone') end);
+    coalesce(case when has_time then row_time end, 'null'), further);
 end
 $$;
 
@@ -56,22 +80,26 @@ begin
     return null;
   end if;
   begin
-    if tg_op <> 'INSERT' then
+    %7$sif tg_op <> 'INSERT' then
       former := %5$s;
     end if;
     if tg_op <> 'DELETE' then
       followed := %6$s;
     end if;
   exception when others then
-    -- A column is called otherwise by now, or its date is out of range.
+    -- A column has another name or type by now, or its date is out of range.
     former := case when tg_op <> 'INSERT' then %1$s.timer_describe(%2$s, old) end;
     followed := case when tg_op <> 'DELETE' then %1$s.timer_describe(%2$s, new) end;
+    if former = followed then
+      return null;
+    end if;
   end;
   perform %1$s.timer_follow(%3$L, %2$s, %4$s * interval '1 ms', former, followed);
   return null;
 end$body$, {schema_literal}, w.id, {schema}.timer_kind_name(w),
     w.timer -> 'shift_ms', {schema}.timer_expression(w, relation, names, 'old', true),
-    {schema}.timer_expression(w, relation, names, 'new', true))
+    {schema}.timer_expression(w, relation, names, 'new', true),
+    {schema}.watch_opening(w, relation, names))
 $$;
 
 -- Describes a row using the current column names, and regenerates the trigger function.
@@ -156,8 +184,14 @@ begin
     followed := {schema}.timer_reread(watch_id, coalesce(followed, former) -> 'ids', followed);
   end if;
 
+  -- The job stays as it is, until a snapshot looks at the mended table.
+  if followed ? 'is_unreadable' then
+    return;
+  end if;
+
   due := {schema}.timer_due_at(followed, shift);
-  if former -> 'ids' = followed -> 'ids' and due is not null then
+  if former -> 'ids' = followed -> 'ids' and due is not null
+      and not {schema}.timer_has_expired(followed) then
     if {schema}.timer_move(kind_name, followed, due) then
       return;
     end if;

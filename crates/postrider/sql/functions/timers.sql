@@ -5,7 +5,11 @@
 --
 --   columns  are the timer's column, and then those of its templates
 --   subject  is the template of its jobs' key, and `key` the same unless that is the default
---   timer    has `shift_ms`, `time_zone` and `include_past`
+--   timer    has `shift_ms`, `time_zone`, `include_past` and perhaps `expires_after_ms`
+
+-- An obsolete signature, whose replacement is created in the same transaction.
+drop function if exists {schema}.timer_row(
+  text, regclass, text, interval, interval, text, text, text, boolean);
 
 -- Rejects a column that holds no time.
 create or replace function {schema}.check_timer_column(relation regclass, name text) returns void
@@ -23,7 +27,7 @@ begin
 end
 $$;
 
--- Validates `before` or `after`, and returns it in milliseconds.
+-- Validates `before`, `after` or `expires_after`, and returns it in milliseconds.
 create or replace function {schema}.timer_span_ms(field text, span interval) returns bigint
   language plpgsql as $$
 begin
@@ -41,20 +45,25 @@ $$;
 -- Validates the arguments of `set_timer` and builds its row.
 create or replace function {schema}.timer_row(
   kind text, relation regclass, time_column text, before interval, after interval, key text,
-  tenant text, time_zone text, include_past boolean)
+  tenant text, time_zone text, include_past boolean, expires_after interval)
   returns {schema}.watch language plpgsql as $$
 declare
   shift_ms bigint :=
     {schema}.timer_span_ms('after', after) - {schema}.timer_span_ms('before', before);
+  expires_after_ms bigint := {schema}.timer_span_ms('expires_after', expires_after);
   found_kind {schema}.subscription := {schema}.timer_kind(kind);
   template text;
   w {schema}.watch;
 begin
   perform {schema}.check_watched(relation);
+  perform {schema}.check_snapshot_key(relation);
   perform {schema}.check_timer_column(relation, time_column);
   if before is not null and after is not null then
     perform {schema}.refuse('PR002', 'before', 'before: only one of before and after is allowed');
-  elsif time_zone is distinct from 'UTC'
+  elsif expires_after > interval '0' and expires_after_ms < 1000 then
+    perform {schema}.refuse('PR002', 'expires_after', 'expires_after: is less than a second');
+  -- The list also has names such as posix/Europe/Berlin, which timers have always taken.
+  elsif {schema}.is_time_zone(time_zone) is not true
       and not exists (select from pg_timezone_names z where z.name = time_zone) then
     perform {schema}.refuse('PR002', 'time_zone',
       format('time_zone: %s is not known', coalesce(to_json(time_zone)::text, 'null')),
@@ -86,8 +95,14 @@ begin
       'Make the key not deferrable.');
   end if;
 
-  w.timer := jsonb_build_object('shift_ms', shift_ms, 'time_zone', time_zone,
-    'include_past', coalesce(include_past, false));
+  -- A caller that does not know the setting, such as an older program, must not turn it off.
+  if expires_after is null then
+    select k.timer -> 'expires_after_ms' into expires_after_ms from {schema}.watch k
+      where k.type = w.type;
+  end if;
+
+  w.timer := jsonb_strip_nulls(jsonb_build_object('shift_ms', shift_ms, 'time_zone', time_zone,
+    'include_past', coalesce(include_past, false), 'expires_after_ms', nullif(expires_after_ms, 0)));
   w.id := coalesce((select k.id from {schema}.watch k where k.type = w.type),
     {schema}.capture_id('watch', relation, format('timer_follow(%L,', {schema}.timer_kind_name(w)),
       (select max(k.id) from {schema}.watch k)));
@@ -95,14 +110,43 @@ begin
 end
 $$;
 
--- Starts a timer's snapshot over. An unfinished one still owes jobs from its earlier `since` on.
+-- Starts a timer's snapshot over. It owes jobs to the rows whose times had not passed by `since`, and
+-- to all that it has owed them before.
 create or replace function {schema}.timer_restart(watch_id integer, since timestamptz) returns void
   language sql as $$
-  insert into {schema}.watch_snapshot as s (watch_id, since)
-  values (timer_restart.watch_id, timer_restart.since)
+  insert into {schema}.watch_snapshot as s (watch_id, since, forgotten_from, memory_form)
+  select w.id, timer_restart.since - {schema}.timer_lag(w), now() - {schema}.timer_lag(w),
+    {schema}.timer_memory_form(w, {schema}.watch_table(w.id))
+  from {schema}.watch w where w.id = timer_restart.watch_id
   on conflict on constraint watch_snapshot_pkey do update
   set definition = null, rows = 0, advanced_at = clock_timestamp(), finished_at = null,
-    since = least(excluded.since, case when s.finished_at is null then s.since end)
+    since = least(excluded.since, s.since)
+$$;
+
+-- Fixes the bounds of a stored timer before `w` replaces it, because they depend on its options. If
+-- it is about to follow other times, those that have passed get no job.
+create or replace function {schema}.timer_hand_over(w {schema}.watch, relation regclass)
+  returns void language plpgsql as $$
+declare
+  stored {schema}.watch := (select k from {schema}.watch k where k.id = w.id);
+  names jsonb := {schema}.watch_names(stored, relation);
+  bounds {schema}.watch_snapshot := {schema}.timer_bounds(stored, relation);
+  has_other_table boolean := (stored.schema_name, stored.table_name) <> (w.schema_name, w.table_name)
+    and {schema}.watch_table(w.id) <> relation;
+  has_other_column boolean := names ->> stored.columns[1] is distinct from w.columns[1] or exists (
+    select from {schema}.watch_altered_columns(stored, relation) c
+    where c.label = stored.columns[1] and c.is_dropped);
+  has_other_kind boolean :=
+    bounds.memory_form -> 'kind' <> {schema}.timer_memory_form(w, relation) -> 'kind';
+  has_other_key boolean := {schema}.timer_has_other_key(stored, relation);
+begin
+  update {schema}.watch_snapshot s
+  set since = case when has_other_table or has_other_column or has_other_kind
+      then now() - {schema}.timer_lag(w) else bounds.since end,
+    forgotten_until = bounds.forgotten_until,
+    memory_form = case when has_other_table or not has_other_key then s.memory_form end
+  where s.watch_id = w.id;
+end
 $$;
 
 -- Installs a timer unless it is there and healthy. Returns `created`, `changed` or `unchanged`.
@@ -115,7 +159,8 @@ begin
   if has_same_table
       and (stored.subject, stored.key, stored.tenant, stored.columns, stored.bound, stored.timer)
         is not distinct from (w.subject, w.key, w.tenant, w.columns, w.bound, w.timer)
-      and not {schema}.watch_misses_changes(stored, {schema}.watch_names(stored, relation)) then
+      and not {schema}.watch_misses_changes(stored, {schema}.watch_names(stored, relation))
+      and not {schema}.timer_is_altered(w.id) then
     return 'unchanged';
   end if;
 
@@ -135,17 +180,23 @@ begin
 end
 $$;
 
--- Finishes a timer's snapshot in this transaction, which has locked the table.
+-- Finishes a timer's snapshot and its sweep in this transaction, which has locked the table.
 create or replace function {schema}.timer_cover_all(w {schema}.watch, relation regclass)
   returns void language plpgsql as $$
 declare
   piece record;
+  swept bigint := 0;
+  swept_before bigint;
   advanced_at timestamptz := clock_timestamp();
 begin
-  loop
+  while swept is not null loop
     piece := {schema}.snapshot_piece(relation, w.type);
-    exit when piece.finished_at is not null;
-    if piece.waits_for is null then
+    swept_before := swept;
+    if piece.finished_at is not null then
+      swept := {schema}.timer_sweep({schema}.timer_kind_name(w), swept);
+    end if;
+
+    if swept is distinct from swept_before or piece.finished_at is null and piece.waits_for is null then
       advanced_at := clock_timestamp();
     elsif clock_timestamp() > advanced_at + interval '20 seconds' then
       raise lock_not_available using
@@ -166,11 +217,13 @@ $$;
 -- - `include_past`: Whether existing rows get a job although their time has passed.
 -- - `existing_rows`: Whether this call sets the jobs of the existing rows, while writers wait.
 --   Otherwise call `snapshot_piece` with the type `timer:KIND` until it has finished.
+-- - `expires_after`: A time gets no run once it and its job's due time have passed by this much.
+--   Zero means never. Null keeps what the timer has, at first never.
 create or replace function {schema}.set_timer(
   kind text, relation regclass, time_column text, before interval default null,
   after interval default null, key text default null, tenant text default '',
   time_zone text default 'UTC', include_past boolean default false,
-  existing_rows boolean default true)
+  existing_rows boolean default true, expires_after interval default null)
   returns text language plpgsql
   set search_path = pg_catalog, pg_temp set client_min_messages = warning
   set lock_timeout = '50ms' as $$
@@ -190,7 +243,7 @@ begin
     begin
       lock table {schema}.watch in share row exclusive mode;
       w := {schema}.timer_row(kind, relation, time_column, before, after, key, tenant, time_zone,
-        include_past);
+        include_past, expires_after);
       result := {schema}.timer_put(w, relation);
 
       -- Whoever has locked a row may next wait for the table, and so must not be waited for.
@@ -215,10 +268,10 @@ $$;
 -- Returns the statements that `set_timer` would run; see `watch_preview`.
 create or replace function {schema}.timer_preview(
   kind text, relation regclass, time_column text, before interval, after interval, key text,
-  tenant text, time_zone text, include_past boolean)
+  tenant text, time_zone text, include_past boolean, expires_after interval)
   returns text[] language sql security definer set search_path = pg_catalog, pg_temp as $$
   select {schema}.watch_statements({schema}.timer_row(kind, relation, time_column, before, after,
-    key, tenant, time_zone, include_past), relation)
+    key, tenant, time_zone, include_past, expires_after), relation)
 $$;
 
 -- Cancels up to `jobs_max` waiting jobs of a deleted timer, and returns how many it has looked at.

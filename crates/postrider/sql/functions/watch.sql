@@ -92,8 +92,7 @@ create or replace function {schema}.watch_changers(relation regclass) returns te
     and case when g.tgparentid = 0 then not g.tgisinternal else g.tgrelid = relation end
 $$;
 
--- Returns the columns that a watch reads, in table order. The update trigger depends on each, so
--- PostgreSQL tracks them by number and requires CASCADE to drop one.
+-- Returns the columns that a watch reads, in table order.
 create or replace function {schema}.watch_bound(w {schema}.watch, relation regclass) returns text[]
   language sql stable as $$
   select array_agg(a.attname::text order by a.attnum) from pg_attribute a
@@ -125,11 +124,9 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
         else left(s.nspname::text, 5) || '_'
           || left(encode(sha256(convert_to(s.nspname::text, 'UTF8')), 'hex'), 8) end,
             w.id) as trigger,
-      case when w.all_columns then '{}'
-        else w.columns || {schema}.watch_key(relation) end as compared,
+      -- Only `named_only` names columns in a trigger; see `watch_layout.sql`.
       case when w.named_only and w.all_columns is not true
-        then (select ' of ' || string_agg(distinct format('%I', n), ', ')
-        from unnest(w.columns || {schema}.watch_key(relation)) n) else '' end as named
+        then w.columns || {schema}.watch_key(relation) end as named
     from pg_namespace s
     -- Use the owner of Postrider's tables; another role may own the schema.
     join pg_class c on c.relnamespace = s.oid and c.relname = 'watch'
@@ -141,13 +138,12 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
         function) as action
     from names cross join tree cross join lateral (values
       (1, 'rows', 'insert or delete', 'row'),
-      (2, 'update', 'update' || named, format('row when (%s%s)',
-        -- The function compares whole rows. Here that would compute virtual columns, which can
-        -- fail.
-        case when w.all_columns then 'true' else {schema}.watch_differs(compared) end,
-        -- Never true: it binds the columns that the comparison does not name.
-        (select string_agg(format(' or num_nulls(new.%I) < 0', b), '') from unnest(w.bound) b
-         where b <> all (compared)))),
+      (2, 'update',
+        concat('update', (select ' of ' || string_agg(distinct format('%I', n), ', ') from unnest(named) n)),
+        case when named is null then 'row' else format('row when (%s%s)', {schema}.watch_differs(named),
+          -- Never true: it binds the columns that the comparison does not name.
+          (select string_agg(format(' or num_nulls(new.%I) < 0', b), '') from unnest(w.bound) b
+           where b <> all (named))) end),
       (3, 'truncate', 'truncate', 'statement')
     ) t(place, name, event, scope)
     where tree.id = relation or t.name <> 'truncate'
@@ -330,6 +326,8 @@ begin
   update {schema}.watch_snapshot s set definition = null from {schema}.watch k
     where s.watch_id = w.id and k.id = w.id and case when s.finished_at is null
       then {schema}.watch_misses_changes(k, {schema}.watch_names(k, relation)) end;
+  perform {schema}.timer_hand_over(w, relation) from {schema}.watch k
+    where k.id = w.id and k.timer is not null;
   perform {schema}.replace_triggers({schema}.watch_function(w.id) || '()',
     {schema}.watch_statements(w, relation));
 
@@ -349,6 +347,7 @@ begin
       key = w.key, tenant = w.tenant, columns = w.columns, include = w.include,
       named_only = w.named_only, all_columns = w.all_columns, watched_at = w.watched_at,
       bound = w.bound, timer = w.timer, tombstones = w.tombstones;
+  perform {schema}.watch_keep_layout(w.id, relation);
 end
 $$;
 
@@ -592,8 +591,8 @@ begin
 end
 $$;
 
--- Public API: recreates a table's watch triggers. While they are off, runs `change`: a statement
--- that they would block, such as changing a watched column's type. Returns the number of watches.
+-- Public API: recreates a table's watch triggers. While they are off, runs `change`, such as a new
+-- type for a column of a watch with `named_only`. Returns the number of watches.
 create or replace function {schema}.rewatch(relation text, change text default null) returns integer
   language plpgsql set lock_timeout = '50ms' as $$
 declare
@@ -627,5 +626,11 @@ begin
 
   perform {schema}.watch_mend(w, t.id, {schema}.watch_names(w, t.id))
   from {schema}.watch w cross join lateral {schema}.watch_table(w.id) t(id) where t.id is not null;
+
+  perform {schema}.watch_free_columns(k.id)
+  from unnest(array(
+    select w.id from {schema}.watch w
+    where not w.named_only and not exists (select from {schema}.watch_layout l where l.watch_id = w.id)
+    order by w.id)) k(id);
 end
 $$;

@@ -1,9 +1,9 @@
 -- Generates and regenerates the trigger function of a watch.
 --
--- The function names columns and the schema, so a rename breaks it. It therefore reads the row in a
--- subtransaction, which writes nothing and is nearly free. If that fails, `watch_anew` looks up the
--- current names, builds the event, and regenerates the function. A watch on all columns does the
--- same when the table has a column that the function does not know.
+-- The function names columns, their types and the schema, so a migration breaks it. It therefore
+-- reads the row in a subtransaction, which writes nothing and is nearly free. If that fails,
+-- `watch_anew` looks up the current columns, builds the event, and regenerates the function. A watch
+-- on all columns does the same when the table has a column that the function does not know.
 --
 -- A watch with tombstones gives the last event under a row's name the header `postrider-tombstone`.
 -- If an update changes that name, it first records a deletion under the old one. The header then
@@ -40,7 +40,8 @@ create or replace function {schema}.watch_successor(w {schema}.watch) returns re
 $$;
 
 -- Maps each column that a watch reads to its current name, omitting dropped columns. A watch on all
--- columns also reads those that were added since, under their current names.
+-- columns also reads those that were added since, under their current names. `reads` has the columns
+-- that the update trigger names: with `named_only`, or if version 0.3.0 has made it.
 create or replace function {schema}.watch_names(w {schema}.watch, relation regclass) returns jsonb
   language sql stable as $$
   with reads as (
@@ -55,11 +56,18 @@ create or replace function {schema}.watch_names(w {schema}.watch, relation regcl
     select b.label, b.place, count(*) over () = (select count(*) from reads) as is_whole
     from unnest(coalesce(w.bound, w.columns || {schema}.watch_key(relation))) with ordinality b(
       label, place)
+  ), numbered as (
+    select l.label, coalesce(r.number, (numbers -> l.label)::integer) as number
+    from {schema}.watch_numbers(w.id, relation) numbers
+    cross join labels l
+    left join reads r on r.place = l.place and l.is_whole and w.bound is not null
   ), known as (
-    select l.label, a.attname::text as name
-    from labels l left join reads r on r.place = l.place and l.is_whole and w.bound is not null
+    select n.label, a.attname::text as name
+    from numbered n
     join pg_attribute a on a.attrelid = relation and not a.attisdropped and a.attnum > 0
-      and case when r.number is null then a.attname = l.label else a.attnum = r.number end
+      and case when n.number is not null then a.attnum = n.number
+        else a.attname = n.label
+          and not exists (select from numbered taken where taken.number = a.attnum) end
   )
   select coalesce(jsonb_object_agg(n.label, n.name), '{}') from (
     select k.label, k.name from known k
@@ -68,12 +76,14 @@ create or replace function {schema}.watch_names(w {schema}.watch, relation regcl
     where w.all_columns and not exists (select from known k where c in (k.label, k.name))) n
 $$;
 
--- Returns the watched columns as events name them, with those that a watch on all columns has
--- gained.
+-- Returns the watched columns as events name them. A watch on all columns has those that the table
+-- has now.
 create or replace function {schema}.watch_columns(w {schema}.watch, relation regclass, names jsonb)
   returns text[] language sql stable as $$
-  select w.columns || array(select c from unnest({schema}.watch_all_columns(relation)) c
-    where w.all_columns and names ? c and c <> all (w.columns))
+  select array(select c from unnest(w.columns) c
+      where w.all_columns is not true or relation is null or names ? c)
+    || array(select c from unnest({schema}.watch_all_columns(relation)) c
+      where w.all_columns and names ? c and c <> all (w.columns))
 $$;
 
 -- Returns the names under which the primary key columns are reported: those that they had when the
@@ -252,9 +262,8 @@ create or replace function {schema}.watch_is_plain(template text, relation regcl
   left join pg_attribute a on a.attrelid = relation and a.attname = names ->> p.name
 $$;
 
--- Returns the start of a watch on all columns. It ignores an update that changes nothing, and
--- leaves the event to `watch_anew` if the table has gained a column or a later one has changed its
--- type.
+-- Returns the start of a watch on all columns. It leaves the event to `watch_anew` if the table
+-- has gained a column, or a later one has changed its type.
 create or replace function {schema}.watch_new_columns_branch(w {schema}.watch, relation regclass)
   returns text language sql stable as $$
   with recursive tree(id) as (
@@ -263,9 +272,7 @@ create or replace function {schema}.watch_new_columns_branch(w {schema}.watch, r
     select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
       join pg_class c on c.oid = i.inhrelid and not c.relispartition
   )
-  select format($branch$if tg_op = 'UPDATE' and record_image_eq(old, new) then
-      return null;
-    elsif tg_op = any (%L) then
+  select format($branch$if tg_op = any (%L) then
       is_outdated := exists (select from pg_attribute a
         where a.attrelid = tg_relid and a.attnum > 0 and not a.attisdropped
           and a.attname || ' ' || a.atttypid <> all (%L::text[]));
@@ -283,6 +290,7 @@ create or replace function {schema}.watch_body(w {schema}.watch, relation regcla
   returns text language plpgsql stable as $$
 declare
   fits text := '';
+  unchanged text;
   tombstones record;
   headers text := case when w.tombstones
     then $headers$case tg_op when 'DELETE' then '{"postrider-tombstone": "deleted"}'::jsonb end$headers$
@@ -303,6 +311,11 @@ begin
     end if;
   end if;
 $own$;
+  else
+    unchanged := $unchanged$    if data -> 'changed' = '[]' then
+      return null;
+    end if;
+$unchanged$;
   end if;
 
   if not {schema}.watch_is_plain(w.subject, relation, names) then
@@ -330,12 +343,12 @@ declare
   is_outdated boolean := false;
 %10$sbegin
   begin
-    %9$s%4$s    els%5$s    els%6$s    else
+    %14$s%9$s%4$s    els%5$s    els%6$s    else
       subject := format('%%s.%%s', tg_table_schema, tg_table_name);
       data := '{"op": "truncated"}';
     end if;
   exception when others then
-    -- A column is called otherwise by now, or a value has no JSON.
+    -- A column has another name or type by now, or a value has no JSON.
     data := null;
   end;
   if to_regnamespace(%8$L) is null then
@@ -353,14 +366,15 @@ declare
       new := old;
     end if;
     select * into subject, key, tenant, data from %1$s.watch_anew(%2$s, tg_op, old, new);
-  end if;
+%15$s  end if;
 %7$s%12$s  id := %1$s.record(%3$L, subject, data, key, tenant, %13$s, batch_position => 0);
   return null;
 end$body$, {schema_literal}, w.id, w.type, {schema}.watch_branch(w, relation, names, 'INSERT'),
     {schema}.watch_branch(w, relation, names, 'UPDATE'),
     {schema}.watch_branch(w, relation, names, 'DELETE'), fits, {schema_literal},
     case when w.all_columns then {schema}.watch_new_columns_branch(w, relation) end,
-    tombstones.variables, tombstones.when_renamed, tombstones.usual, headers);
+    tombstones.variables, tombstones.when_renamed, tombstones.usual, headers,
+    {schema}.watch_opening(w, relation, names), unchanged);
 end
 $$;
 
@@ -388,7 +402,8 @@ create or replace function {schema}.watch_is_large(data jsonb) returns boolean
 $$;
 
 -- Regenerates the trigger function if it is outdated. Only one transaction does so at a time, and
--- the others do not wait. Failures are logged and left to `rewatch`.
+-- the others do not wait. Failures are logged and left to `rewatch`. A table may lack its primary key
+-- for a moment, and a function made for that would not notice the next one.
 create or replace function {schema}.watch_mend(w {schema}.watch, relation regclass, names jsonb)
   returns void language plpgsql as $$
 begin
@@ -396,6 +411,7 @@ begin
         -- A snapshot that shows an earlier version of the function may show an earlier watch too.
         and strpos(pg_get_functiondef(p.oid), p.prosrc) > 0
       from pg_proc p where p.oid = to_regprocedure({schema}.watch_function(w.id) || '()'))
+    and {schema}.watch_key(relation) <> '{}'
     and pg_try_advisory_xact_lock(hashtextextended({schema}.watch_function(w.id), 0)) then
     execute {schema}.watch_make(w, relation, names);
   end if;
@@ -405,7 +421,8 @@ end
 $$;
 
 -- Builds an event using the current column names. Omits the column values if they are too large or
--- cannot be converted to JSON.
+-- cannot be converted to JSON. A snapshot from before a migration shows columns that are gone, and
+-- then the event has only what an insert's needs.
 create or replace function {schema}.watch_anew(
   watch_id integer, op text, old record, new record,
   out subject text, out key text, out tenant text, out data jsonb) language plpgsql
@@ -416,6 +433,7 @@ declare
   relation regclass := {schema}.watch_table(watch_id);
   names jsonb;
   e record;
+  op_name text := case op when 'INSERT' then 'created' when 'DELETE' then 'deleted' else 'updated' end;
 begin
   select * into w from {schema}.watch k where k.id = watch_id;
   -- A snapshot from before the triggers were created does not show them, and perhaps no watch
@@ -427,13 +445,17 @@ begin
   names := {schema}.watch_names(w, relation);
   perform {schema}.watch_mend(w, relation, names);
   for e in
-    select v.* from (values (1, true), (2, false)) a(place, whole)
-    cross join lateral {schema}.watch_event(w, relation, names, op, a.whole) v
+    select v.*, a.taken_for
+    from (values (1, true, op), (2, false, op), (3, false, 'INSERT')) a(place, whole, taken_for)
+    cross join lateral {schema}.watch_event(w, relation, names, a.taken_for, a.whole) v
     where (select relation is not null) order by a.place
   loop
     begin
       execute format('select %s, %s, %s, %s from (select ($1).*) old, lateral (select ($2).*) new',
         e.subject, e.key, e.tenant, e.data) into subject, key, tenant, data using old, new;
+      if e.taken_for <> op then
+        data := data || jsonb_build_object('op', op_name);
+      end if;
       exit when not {schema}.watch_is_large(data);
     exception when others then
       raise log 'the watch % of % leaves values out: %', watch_id, relation, sqlerrm;
@@ -442,8 +464,7 @@ begin
 
   subject := coalesce(subject, relation::text, pg_typeof(coalesce(new, old))::text);
   tenant := coalesce(tenant, '');
-  data := coalesce(data, jsonb_build_object('values_left_out', true,
-    'op', case op when 'INSERT' then 'created' when 'DELETE' then 'deleted' else 'updated' end));
+  data := coalesce(data, jsonb_build_object('values_left_out', true, 'op', op_name));
 end
 $$;
 

@@ -69,18 +69,18 @@ create or replace function {schema}.watch_type(
 $$;
 
 -- Returns the expression that turns a column into JSON. It checks the type as it runs, because the
--- name may since have passed to a column of a user-defined type.
+-- name may since have passed to a column of a user-defined type. Their OIDs begin at 16384.
 create or replace function {schema}.watch_value(relation regclass, name text, row_name text)
   returns text language sql stable as $$
   select format(case
       when not t.is_own
-        then 'case when pg_typeof(coalesce(%1$s.%2$I, null))::oid = %3$s then to_jsonb(%1$s.%2$I) '
+        then 'case when pg_typeof(coalesce(%1$s.%2$I, null))::oid < 16384 then to_jsonb(%1$s.%2$I) '
         'when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end'
       when t.is_array
         then 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', '
              '%1$s.%2$I)::text[]) end'
       else 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end' end,
-    row_name, name, t.id)
+    row_name, name)
   from {schema}.watch_type(relation, name) t
 $$;
 
@@ -122,8 +122,8 @@ create or replace function {schema}.watch_template(template text, names jsonb, r
     when parts = '{}' then format('%L::text', template)
     else format('format(%L%s)',
       regexp_replace(replace(template, '%', '%%'), '\{[^{}]+\}', '%s', 'g'),
-      (select string_agg(coalesce(format(', %s.%I', row_name, names ->> p.name), ', null'), ''
-        order by p.place)
+      (select string_agg(', ' || coalesce(row_name || '.' || quote_ident(names ->> p.name), 'null'),
+        '' order by p.place)
        from unnest(parts) with ordinality p(name, place))) end
   from {schema}.watch_parts(template) parts
 $$;

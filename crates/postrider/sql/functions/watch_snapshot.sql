@@ -28,6 +28,16 @@ create or replace function {schema}.snapshot_key(relation regclass)
   where i.indrelid = relation and i.indisprimary
 $$;
 
+-- Rejects a primary key along which a table cannot be read, such as one `without overlaps`.
+create or replace function {schema}.check_snapshot_key(relation regclass) returns void
+  language sql as $$
+  select {schema}.refuse('PR002', 'table',
+    format('table: the primary key of %s has no order, in which its rows could be read', relation),
+    'Give the table an ordinary primary key, and keep this one as a unique constraint.')
+  from pg_index i join pg_class c on c.oid = i.indexrelid join pg_am m on m.oid = c.relam
+  where i.indrelid = relation and i.indisprimary and m.amname <> 'btree'
+$$;
+
 -- Returns the next `keys_max` primary keys, each as an array of texts. Sorting is disabled, because
 -- without statistics the planner would sort the whole table.
 create or replace function {schema}.snapshot_keys(
@@ -161,7 +171,7 @@ begin
     if w.timer is null then
       perform {schema}.snapshot_record(w, subjects, keys, tenants, payloads);
     else
-      perform {schema}.timer_cover_piece(w, payloads);
+      perform {schema}.timer_cover_piece(w, relation, payloads);
     end if;
     select array(select jsonb_array_elements_text(last)), s.rows + cardinality(subjects),
       clock_timestamp()
@@ -170,6 +180,7 @@ begin
 
   if s.finished_at is not null then
     select null, null into s.after_key, s.last_value;
+    perform {schema}.timer_note_covered(w, relation) where w.timer is not null;
   end if;
 
   return s;
@@ -198,6 +209,7 @@ begin
   end if;
 
   perform {schema}.check_watched(relation);
+  perform {schema}.check_snapshot_key(relation);
   with recursive tree(id) as (
     select relation::oid union
     select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id

@@ -6,7 +6,8 @@ create or replace function {schema}.watch_fault(
   language plpgsql stable as $$
 declare
   watched text[] := array(
-    select names ->> c from unnest({schema}.watch_columns(w, relation, names)) c);
+    select names ->> c from unnest({schema}.watch_columns(w, relation, names)) c where names ? c);
+  read text[] := array(select n.value from jsonb_each_text(names) n);
   present text[] := {schema}.watch_all_columns(relation);
 begin
   if relation is null then
@@ -26,20 +27,30 @@ begin
       (0, 'kind_deleted', case when w.timer is not null
           and (({schema}.timer_kind({schema}.timer_kind_name(w))).created_at <= w.watched_at) is not true
         then {schema}.timer_kind_name(w) end),
-      (1, 'changed_first', case when w.named_only and w.all_columns is not true
+      (1, 'column_lost', (
+        select string_agg(distinct c.label, ', ') from (
+          select p from unnest({schema}.watch_parts(concat(w.subject, w.key, w.tenant))) p
+          where not names ? p
+          union all
+          select w.columns[1]
+          where w.timer is not null
+            and {schema}.timer_time_expression(w, relation, names, 'new') is null) c(label))),
+      (2, 'changed_first', case when w.named_only and w.all_columns is not true
         then {schema}.watch_changers(relation) end),
       -- A new column has the name under which events still report a renamed one.
-      (2, 'name_reused', (select string_agg(p, ', ') from unnest(present) p
-        where w.all_columns and p <> all (watched))),
-      (3, 'nullable', (
+      (3, 'name_reused', (select string_agg(p, ', ') from unnest(present) p
+        where (w.all_columns or names ? p) and p <> all (read))),
+      (4, 'nullable', (
         select string_agg(distinct a.attname::text, ', ')
         from unnest({schema}.watch_parts(concat(w.subject, w.key, w.tenant))) p(name)
         join pg_attribute a on a.attrelid = relation and a.attname = names ->> p.name
         where not a.attnotnull)),
-      (4, 'renamed', (select string_agg(n.key || ' is now ' || n.value, ', ' order by n.key)
+      (5, 'renamed', (select string_agg(n.key || ' is now ' || n.value, ', ' order by n.key)
         from jsonb_each_text(names) n where n.key <> n.value)),
+      (6, 'dropped', (select string_agg(c, ', ') from unnest(w.columns) c
+        where w.all_columns is not true and not names ? c)),
       -- The watch has the table's first columns in their order, so probably all were meant.
-      (5, 'not_followed',
+      (7, 'not_followed',
         case when w.all_columns is null and watched = present[1:cardinality(watched)]
         then nullif(array_to_string(present[cardinality(watched) + 1:], ', '), '') end)
     ) f(place, fault, detail) where f.detail is not null order by f.place limit 1;
@@ -50,7 +61,7 @@ $$;
 -- Returns whether some change to a watch's table records no event, or an incomplete one.
 create or replace function {schema}.watch_misses_changes(w {schema}.watch, names jsonb)
   returns boolean language sql stable as $$
-  select coalesce(f.fault not in ('nullable', 'renamed', 'not_followed'), false)
+  select coalesce(f.fault not in ('nullable', 'renamed', 'dropped', 'not_followed'), false)
   from {schema}.watch_fault(w, {schema}.watch_table(w.id), names) f
 $$;
 
@@ -73,4 +84,20 @@ create or replace function {schema}.watch_states()
   left join pg_class c on c.oid = case when f.fault in ('lost', 'replaced')
     then {schema}.relation_named(w.schema_name, w.table_name) else t.id end
   left join pg_namespace n on n.oid = c.relnamespace
+$$;
+
+-- Returns those of a watch's columns that have another type by now, or were dropped and perhaps
+-- added again. Their values may have changed without a trigger firing.
+create or replace function {schema}.watch_altered_columns(w {schema}.watch, relation regclass)
+  returns table (label text, is_dropped boolean) language sql stable as $$
+  select k.name, c.is_dropped
+  from {schema}.watch_layout kept
+  cross join {schema}.layout_of(relation) live
+  cross join {schema}.watch_names(w, relation) current_names
+  cross join unnest(kept.names, kept.numbers, kept.types) k(name, number, type)
+  cross join lateral (
+    select {schema}.has_same_numbers(kept, live) and k.number <> all(live.numbers)) c(is_dropped)
+  where kept.watch_id = w.id and k.name = any(w.bound)
+    and (c.is_dropped
+      or k.type is distinct from live.types[array_position(live.names, current_names ->> k.name)])
 $$;

@@ -365,7 +365,7 @@ async fn check_tables(admin: &Admin, keys: OwnKeys<'_>) -> Result<Vec<Finding>, 
     findings.push(storage::retention(&admin.retention().await?));
     let replicated = admin.store.replicated_tables().await?;
     findings.extend(watches::watches(&admin.watch_reports().await?, &replicated));
-    findings.extend(timers::timers(&admin.timers().await?));
+    findings.extend(timers::timers(admin).await?);
     findings.extend(adoptions::adoptions(admin.adoptions().await, &concerns)?);
     Ok(findings)
 }

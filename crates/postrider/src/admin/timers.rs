@@ -1,6 +1,7 @@
 //! Timers: jobs that follow a column of a table.
 
 use super::Admin;
+use super::watches::PAUSE;
 use crate::model::app::Label;
 use crate::model::timer::{Timer, TimerReport};
 use crate::model::watch::WatchSnapshot;
@@ -88,7 +89,8 @@ impl Admin {
         Ok(())
     }
 
-    /// Sets the jobs of the existing rows that a timer has not looked at yet.
+    /// Sets the jobs of the existing rows that a timer has not looked at yet, and cancels those
+    /// whose rows are gone.
     pub(crate) async fn cover_existing_rows(
         &self,
         timer: &TimerReport,
@@ -96,13 +98,22 @@ impl Admin {
     ) -> Result<(), Error> {
         let watch_type = Timer::watch_type(&timer.declared.kind);
         let finished = self.finish_snapshot(&timer.full_name, &watch_type, progress).await;
-        finished.map(drop).map_err(|error| match error.sqlstate() {
+        finished.map_err(|error| match error.sqlstate() {
             Some("42501") => error.with_hint(
                 "the existing rows get their jobs from a role that may read and change the \
                  table, without row security; run `postrider timers set` as one",
             ),
             _ => error,
-        })
+        })?;
+
+        let mut position = Some(0);
+        while let Some(after_id) = position {
+            position = self.store.sweep_timer(&timer.declared.kind, after_id).await?;
+            if position == Some(after_id) {
+                tokio::time::sleep(PAUSE).await;
+            }
+        }
+        Ok(())
     }
 
     async fn require_timer(&self, kind: &str) -> Result<TimerReport, Error> {

@@ -10,7 +10,7 @@ use crate::model::watch::{Watch, WatchDeclaration, WatchInfo, WatchReport, Watch
 use crate::{Error, ErrorKind};
 
 /// The pause of a snapshot that has to wait for something.
-const PAUSE: Duration = Duration::from_millis(200);
+pub(super) const PAUSE: Duration = Duration::from_millis(200);
 
 impl Admin {
     /// Watches a table, replacing any earlier watch for the same type. Requires the privileges of
@@ -73,10 +73,10 @@ impl Admin {
         Err(Error::new(ErrorKind::NotFound, message).with_hint("see: postrider watch list"))
     }
 
-    /// Re-creates a table's triggers, in one transaction with an optional schema `change` that they
-    /// would otherwise block. Watches that stayed on a table that this one replaced move here.
-    /// Returns the number of watches and timers on the table, once the timers have looked at every
-    /// row again.
+    /// Re-creates a table's triggers, in one transaction with an optional schema `change`, which a
+    /// watch with `named_only` may block. Watches that stayed on a table that this one replaced
+    /// move here. Returns the number of watches and timers on the table, once the timers have
+    /// looked at every row again.
     ///
     /// # Errors
     /// The database's error when the change fails, in which case everything is rolled back.

@@ -35,6 +35,7 @@ use crate::Error;
 use crate::admin::reserved;
 use crate::model::app::AppVersion;
 use crate::model::session::NewSession;
+use crate::model::timer::Timer;
 use crate::store::{HeldJobs, Reservation, Store};
 
 /// The wait between attempts to open a new session.
@@ -65,6 +66,8 @@ pub(super) struct Config {
     pub(super) declared: Vec<Declared>,
     /// All that its app declares, unless that is nothing or unknown.
     pub(super) app: Option<AppVersion>,
+    /// The timers as it declares them, which the doctor compares with those that are stored.
+    pub(super) timers: Vec<Timer>,
     /// The subscriptions with sinks that it declares.
     pub(super) forwards: Vec<Subscription>,
     /// The kinds of sinks whose subscriptions this process serves.
@@ -112,6 +115,9 @@ impl Config {
     async fn register_app(&self, store: &Store, session: Uuid) -> Result<(), Error> {
         if let Some(app) = &self.app {
             store.register_app(session, app).await?;
+        }
+        if !self.timers.is_empty() {
+            store.note_timers(session, &self.timers).await?;
         }
         if !self.forwards.is_empty() {
             store.declare(&[], &self.forwards, Some(session)).await?;

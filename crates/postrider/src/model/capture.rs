@@ -21,6 +21,10 @@ pub(crate) enum Fault {
     ChangedFirst,
     /// A new column has the name under which events still report a renamed one.
     NameReused,
+    /// A column in a template is gone, or that of a timer is gone or holds no time.
+    ColumnLost,
+    /// One of the columns that a watch lists is gone.
+    Dropped,
     /// A column in a template may be null.
     Nullable,
     /// Events use the old name of a column.
@@ -42,6 +46,8 @@ postrider_core::names!(Fault {
     Bypassed = "bypassed",
     ChangedFirst = "changed_first",
     NameReused = "name_reused",
+    ColumnLost = "column_lost",
+    Dropped = "dropped",
     Nullable = "nullable",
     Renamed = "renamed",
     NotFollowed = "not_followed",
@@ -61,7 +67,8 @@ impl Fault {
 
     /// Returns whether some writes record no event, or an incomplete one.
     pub(crate) fn loses_changes(self) -> bool {
-        !matches!(self, Self::Gone | Self::Nullable | Self::Renamed | Self::NotFollowed)
+        let is_mild = matches!(self, Self::Dropped | Self::Nullable | Self::Renamed);
+        !is_mild && !matches!(self, Self::Gone | Self::NotFollowed)
     }
 
     /// Describes the fault. `detail` names the table, role, triggers or columns concerned.
@@ -80,6 +87,8 @@ impl Fault {
             }
             Self::ChangedFirst => format!("other triggers may change rows first: {detail}"),
             Self::NameReused => format!("a new column has a renamed column's name: {detail}"),
+            Self::ColumnLost => format!("a column that it needs is gone or unusable: {detail}"),
+            Self::Dropped => format!("watched columns have been dropped: {detail}"),
             Self::Nullable => format!("a template uses a column that is now nullable: {detail}"),
             Self::Renamed => format!("events still use old column names: {detail}"),
             Self::NotFollowed => format!("columns that were added later are not watched: {detail}"),

@@ -15,7 +15,7 @@ const BYTES_MAX: usize = 64 << 20;
 /// A part is full at this many jobs, or at [`PART_BYTES`].
 const PART_JOBS: usize = 2_000;
 const PART_BYTES: usize = 4 << 20;
-const DIGEST_BYTES: usize = 8;
+pub(crate) const DIGEST_BYTES: usize = 8;
 
 /// Children to start, divided into parts that one statement can enqueue.
 #[derive(Default)]

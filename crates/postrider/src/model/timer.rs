@@ -55,6 +55,11 @@ pub struct Timer {
     /// Defaults to false.
     #[serde(default)]
     pub include_past: bool,
+    /// How long after its time a row still gets its run, from a second to ten years. It counts from
+    /// the row's time, or from the job's due time if that is later. By default there is no limit.
+    #[serde(default, serialize_with = "write_span", deserialize_with = "read_span")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires_after: Option<Duration>,
 }
 
 impl Timer {
@@ -75,6 +80,7 @@ impl Timer {
             tenant: String::new(),
             time_zone: utc(),
             include_past: false,
+            expires_after: None,
         }
     }
 
@@ -120,6 +126,14 @@ impl Timer {
         self
     }
 
+    /// Skips a time that has passed longer ago than this. A row that is written with such a time
+    /// gets no job, and a job that has not started by then expires.
+    #[must_use]
+    pub fn expires_after(mut self, span: Duration) -> Self {
+        self.expires_after = Some(span);
+        self
+    }
+
     /// Says when the jobs are due, such as `1d before starts_at`.
     #[must_use]
     pub fn when(&self) -> String {
@@ -128,6 +142,26 @@ impl Timer {
             ms @ ..0 => format!("{} before {}", fields::format_millis(-ms), self.column),
             ms => format!("{} after {}", fields::format_millis(ms), self.column),
         }
+    }
+
+    /// Lists the options in which this timer differs from another.
+    pub(crate) fn differences_from(&self, other: &Self) -> String {
+        let options = |timer: &Self| {
+            let expiry = timer.expires_after.map(|span| fields::format_millis(millis(span)));
+            [
+                format!("due {}", timer.when()),
+                format!("the table {}", timer.table),
+                format!("the key {}", timer.key.as_deref().unwrap_or("of its table")),
+                format!("the tenant `{}`", timer.tenant),
+                format!("the time zone {}", timer.time_zone),
+                format!("include_past = {}", timer.include_past),
+                format!("expires_after = {}", expiry.as_deref().unwrap_or("never")),
+            ]
+        };
+
+        let pairs = options(self).into_iter().zip(options(other));
+        let differing = pairs.filter(|(own, other)| own != other);
+        Vec::from_iter(differing.map(|(own, other)| format!("{own}, not {other}"))).join("; ")
     }
 
     fn shift_ms(&self) -> i64 {
@@ -168,6 +202,30 @@ pub(crate) struct StoredTimer {
     shift_ms: i64,
     time_zone: String,
     include_past: bool,
+    expires_after_ms: Option<u64>,
+}
+
+/// How the rows of a timer's table compare with their jobs.
+#[derive(Debug)]
+pub(crate) struct RowComparison {
+    pub(crate) rows: i64,
+    /// Whether those were all rows, and all jobs were compared too.
+    pub(crate) is_whole: bool,
+    /// The rows that are owed a job, and those of them whose job should have run by now.
+    pub(crate) missing: i64,
+    pub(crate) overdue: i64,
+    /// The waiting jobs that have another time, key or tenant than their row.
+    pub(crate) outdated: i64,
+    /// The waiting jobs whose rows are gone.
+    pub(crate) orphaned: i64,
+    /// The keys of some of all those.
+    pub(crate) examples: Vec<String>,
+}
+
+impl RowComparison {
+    pub(crate) fn differences(&self) -> i64 {
+        self.missing + self.outdated + self.orphaned
+    }
 }
 
 /// A timer, with what is wrong with it and how to fix that.
@@ -202,6 +260,9 @@ impl TimerReport {
         let advice = match report.fault {
             Some(Fault::Gone) => Some(delete),
             Some(Fault::KindDeleted) => Some(format!("set the timer again, or {delete}")),
+            Some(Fault::ColumnLost) => {
+                Some(format!("set the timer with columns that the table has, or {delete}"))
+            }
             Some(Fault::Nullable) => Some("set it not null, or change the template".to_owned()),
             _ => report.advice,
         };
@@ -223,6 +284,7 @@ impl TimerReport {
             tenant: watch.tenant,
             time_zone: stored.time_zone,
             include_past: stored.include_past,
+            expires_after: stored.expires_after_ms.map(Duration::from_millis),
         };
 
         Self {
@@ -247,6 +309,9 @@ impl TimerReport {
         if stored.shift_ms() == desired.shift_ms() && desired.before.and(desired.after).is_none() {
             stored.before = desired.before;
             stored.after = desired.after;
+        }
+        if stored.expires_after.map(millis) == desired.expires_after.map(millis) {
+            stored.expires_after = desired.expires_after;
         }
         stored
     }

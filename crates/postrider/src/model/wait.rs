@@ -94,6 +94,13 @@ impl Wait {
         self.subject.is_none()
     }
 
+    /// Returns what would end the wait. An invalid one selects nothing.
+    pub(crate) fn awaited(&self, is_condition: bool) -> Awaited {
+        let Some(subject) = self.subject.clone() else { return Awaited::Time };
+        let selection = self.selection().ok().flatten();
+        Awaited::Events { types: self.types.join(", "), subject, selection, is_condition }
+    }
+
     /// Returns the wait's `job_step.selection`, which a sleep and a plain wait do not have.
     pub(crate) fn selection(&self) -> Result<Option<Value>, Invalid> {
         if self.is_sleep() {
@@ -121,6 +128,70 @@ impl Wait {
             selection["without_tenant"] = json!(true);
         }
         Ok(Some(selection))
+    }
+}
+
+/// A wait that a job has stored.
+pub(crate) struct OpenWait {
+    pub(crate) name: String,
+    pub(crate) awaited: Awaited,
+    /// Whether the job is due, and so is about to run again.
+    pub(crate) is_due: bool,
+}
+
+/// What ends a wait, besides its deadline.
+pub(crate) enum Awaited {
+    Time,
+    Children,
+    Events { types: String, subject: String, selection: Option<Value>, is_condition: bool },
+}
+
+impl Awaited {
+    pub(crate) fn is_same_as(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Time, Self::Time) | (Self::Children, Self::Children) => true,
+            (
+                Self::Events { types, subject, selection, is_condition },
+                Self::Events {
+                    types: other_types,
+                    subject: other_subject,
+                    selection: other_selection,
+                    is_condition: is_other_condition,
+                },
+            ) => {
+                // A selection has the types too, in an order that does not matter.
+                (subject, selection, is_condition)
+                    == (other_subject, other_selection, is_other_condition)
+                    && (selection.is_some() || types == other_types)
+            }
+            _ => false,
+        }
+    }
+
+    /// Names it in words that follow "wait for".
+    pub(crate) fn what(&self) -> String {
+        match self {
+            Self::Time => "its time".to_owned(),
+            Self::Children => "its children".to_owned(),
+            Self::Events { types, is_condition: true, .. } => format!("a check after `{types}`"),
+            Self::Events { types, .. } => format!("`{types}`"),
+        }
+    }
+
+    /// Names it, and says what code does that has another wait or none. Subjects and filters differ
+    /// from job to job, so they are left out.
+    pub(crate) fn contrasted_with(&self, new: Option<&Self>) -> (String, String) {
+        let instead = match (self, new) {
+            (_, None) => "does not wait there".to_owned(),
+            (_, Some(new)) if new.what() != self.what() => format!("waits for {}", new.what()),
+            (Self::Events { subject, .. }, Some(Self::Events { subject: other, .. }))
+                if subject != other =>
+            {
+                "has another subject".to_owned()
+            }
+            _ => "selects other events of that type".to_owned(),
+        };
+        (self.what(), instead)
     }
 }
 

@@ -179,7 +179,7 @@ pub enum WatchState {
     /// Every change is recorded, but a column in the subject, key or tenant is now nullable. Rows
     /// where it is null share one placeholder value.
     Nullable,
-    /// Some changes are not recorded: a trigger was dropped with a column, a child table has no
+    /// Some changes are not recorded: a trigger was dropped, a child table has no
     /// trigger, or the like. [`WatchReport::problem`] gives the reason.
     Partial,
     /// At least one of the watch's triggers is disabled.
@@ -204,7 +204,7 @@ impl WatchState {
     /// Returns the state of a watch with this fault.
     pub(crate) fn of(fault: Option<Fault>) -> Self {
         match fault {
-            None | Some(Fault::NotFollowed) => Self::Active,
+            None | Some(Fault::Dropped | Fault::NotFollowed) => Self::Active,
             Some(Fault::Renamed) => Self::Renamed,
             Some(Fault::Nullable) => Self::Nullable,
             Some(Fault::Disabled) => Self::Disabled,
@@ -270,6 +270,8 @@ impl WatchReport {
             Fault::Replaced => format!("to move them to the new table, {rewatch}"),
             Fault::Bypassed => BYPASSED_ADVICE.to_owned(),
             Fault::Nullable => "set it not null, or watch the table with another template".into(),
+            Fault::ColumnLost => "repeat `postrider watch` with another template".into(),
+            Fault::Dropped => format!("remove them from its declaration, or {rewatch}"),
             Fault::Renamed => format!("to use the new names, {rewatch}"),
             Fault::NotFollowed => {
                 "repeat `postrider watch`: without --columns for all, or with those you want".into()

@@ -6,6 +6,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use serde_json::value::RawValue;
+use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
@@ -43,10 +44,12 @@ pub(crate) struct FinishedStep {
     pub(crate) result: StepResult,
     /// Whether it or a child of it failed, and the handler has begun no step since.
     pub(crate) is_unhandled: bool,
+    /// For a wait, when that for which it waited has happened.
+    pub(crate) ended_at: OffsetDateTime,
 }
 
 /// A sleep or wait that an earlier run has begun.
-pub(crate) struct OpenWait {
+pub(crate) struct BegunWait {
     pub(crate) name: String,
     pub(crate) is_sleep: bool,
 }
@@ -57,7 +60,9 @@ pub(crate) struct StoredSteps {
     /// In the order of their ends.
     pub(crate) finished: Vec<FinishedStep>,
     /// In the order of their deadlines.
-    pub(crate) open: Vec<OpenWait>,
+    pub(crate) open: Vec<BegunWait>,
+    /// The database's time when they were read.
+    pub(crate) read_at: Option<OffsetDateTime>,
     /// The failed steps that are not due yet, with the rest of their backoff.
     pub(crate) backoffs: Vec<(String, Duration)>,
     pub(crate) record: StoredRecord,
@@ -84,7 +89,8 @@ impl FinishedStep {
             }
             None => Ok(stored_json(row.try_get("output")?)?),
         };
-        Ok(Self { name, result, is_unhandled: row.try_get("is_unhandled")? })
+        let is_unhandled = row.try_get("is_unhandled")?;
+        Ok(Self { name, result, is_unhandled, ended_at: row.try_get("ended_at")? })
     }
 }
 
@@ -135,10 +141,11 @@ impl Store {
                 steps.record.differences = differences(&row);
                 steps.record.is_held = row.try_get("is_held")?;
                 steps.is_job_cancelled = row.try_get("is_cancelled")?;
+                steps.read_at = row.try_get("read_at")?;
             } else if let Some(left) = row.try_get::<_, Option<i64>>("backoff_us")? {
                 steps.backoffs.push((name, Duration::from_micros(left.unsigned_abs())));
             } else if row.try_get("is_open")? {
-                steps.open.push(OpenWait { name, is_sleep: row.try_get("is_sleep")? });
+                steps.open.push(BegunWait { name, is_sleep: row.try_get("is_sleep")? });
             } else {
                 steps.finished.push(FinishedStep::of(name, &row)?);
             }
@@ -187,11 +194,31 @@ impl Store {
         Waited::of(&self.only_row(query).await?)
     }
 
-    /// Looks at an open wait again. It lasts no time if an event that came before its deadline may
-    /// still be on its way.
-    pub(crate) async fn review_wait(&self, job: JobLease, name: &str) -> Result<Waited, Error> {
-        let query = sql::WaitReview { job_id: &job.job_id, token: &job.token, name: &name };
+    /// Looks at an open wait again. It lasts no time if an event that came before its deadline, or
+    /// before `rival_at`, may still be on its way.
+    pub(crate) async fn review_wait(
+        &self,
+        job: JobLease,
+        name: &str,
+        rival_at: Option<OffsetDateTime>,
+    ) -> Result<Waited, Error> {
+        let query = sql::WaitReview {
+            job_id: &job.job_id,
+            token: &job.token,
+            name: &name,
+            rival_at: &rival_at,
+        };
         Waited::of(&self.only_row(query).await?)
+    }
+
+    /// Returns when a wait has ended, or when an open condition may have come true.
+    pub(crate) async fn wait_ended_at(
+        &self,
+        job: JobLease,
+        name: &str,
+    ) -> Result<OffsetDateTime, Error> {
+        let query = sql::WaitEndedAt { job_id: &job.job_id, name: &name };
+        Ok(self.only_row(query).await?.try_get("ended_at")?)
     }
 
     pub(crate) async fn leave_wait(&self, job: JobLease, name: &str) -> Result<(), Error> {

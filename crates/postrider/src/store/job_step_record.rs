@@ -6,16 +6,11 @@ use std::time::Duration;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::job_claim::policy;
-use super::lease::{claimed_with, found};
-use super::{ClaimedJob, Store};
+use super::Store;
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::difference::{Difference, Outline, RecordChanges, Versions};
 use crate::sql;
 use crate::{Error, JobLease};
-
-/// A token that no lease has, so that every write under it is refused.
-const NO_TOKEN: i64 = 0;
 
 /// What has become of the steps that a handler has saved in its transactions.
 pub(crate) struct Uncommitted {
@@ -168,24 +163,6 @@ impl Store {
         };
         let row = self.only_row(query).await?;
         Ok(Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?))
-    }
-
-    /// Reads a job as its next claim would, but without a lease. `None` if it has ended.
-    pub(crate) async fn job_to_rehearse(
-        &self,
-        job: &JobWithSteps,
-    ) -> Result<Option<ClaimedJob>, Error> {
-        let rows = self.query(sql::JobRehearsed { id: &job.id }).await?;
-        let Some(row) = rows.first() else { return Ok(None) };
-
-        let mut claimed = claimed_with(row, &policy(row)?.into(), found(row, row))?;
-        if row.try_get::<_, Option<i64>>("lease_token")?.is_none() {
-            claimed.attempt = claimed.attempt.saturating_add(1);
-            claimed.budget.left -= 1;
-        }
-
-        let lease = JobLease { job_id: job.id, token: NO_TOKEN };
-        Ok(Some(ClaimedJob { lease, versions: Some(job.versions), ..claimed }))
     }
 
     /// Returns the id of a subscription, a version, and how many running processes have that.

@@ -82,8 +82,8 @@ const CALLED_INSIDE: [&str; 21] = [
 ];
 
 /// The functions that only the statements of version 0.3.0 call, whose engines may share the role.
-const OF_RELEASE: [&str; 4] =
-    ["cancel_unfinished", "claim_batches", "key_hash", "key_hashes_of_events"];
+const OF_RELEASE: [&str; 5] =
+    ["cancel_unfinished", "claim_batches", "key_hash", "key_hashes_of_events", "review_wait"];
 
 /// Whether the current role may not run one of the prepared statements. They come as one text, and
 /// the server stops at the first that it refuses: a hundred privileges are taken away in turn.

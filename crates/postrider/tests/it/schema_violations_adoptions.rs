@@ -18,6 +18,22 @@ pub(crate) const OF_ADOPTIONS: &[(&str, &str, &str)] = &[
         "insert into postrider.watch_snapshot values (9, '', '{1}', '1', 1, 1, now(), now())",
     ),
     (
+        "watch_layout",
+        "watch_layout_pkey",
+        "insert into postrider.watch_layout select 9, 1, '{}', '{}', '{}'
+         from generate_series(1, 2)",
+    ),
+    (
+        "watch_layout",
+        "watch_layout_watch_id_fkey",
+        "insert into postrider.watch_layout values (9, 1, '{}', '{}', '{}')",
+    ),
+    (
+        "watch_layout",
+        "each_column_is_whole",
+        "insert into postrider.watch_layout values (9, 1, '{1}', '{id}', '{}')",
+    ),
+    (
         "adoption",
         "adoption_pkey",
         "insert into postrider.adoption select 1, 's', 't', '{}', 'copying', 0, now()

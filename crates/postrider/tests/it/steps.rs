@@ -12,6 +12,7 @@ mod groups;
 pub(crate) mod killed;
 mod overtaken;
 mod races;
+mod rehearsal;
 mod removal;
 mod selections;
 mod stored;

@@ -1,6 +1,8 @@
 //! Timers: the job of a row follows each write to it, and each change to its table.
 
+mod compared;
 mod declared;
+mod once;
 
 use postrider::Kind;
 use serde_json::Value;

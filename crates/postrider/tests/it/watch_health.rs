@@ -58,7 +58,6 @@ async fn whatever_stops_capture_is_reported_alike_and_rewatch_mends_it() {
             "alter table orders enable replica trigger postrider_watch_1_rows",
             "a trigger is disabled on public.orders",
         ),
-        ("alter table orders drop note cascade", "a trigger is missing on public.orders"),
         (
             "alter table orders rename price to old_price; alter table orders add price int",
             "a new column has a renamed column's name: price",

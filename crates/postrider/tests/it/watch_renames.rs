@@ -62,9 +62,11 @@ async fn columns_that_swap_their_names_are_not_mistaken_for_each_other() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rewatch_applies_a_change_that_the_triggers_would_block() {
+async fn rewatch_applies_a_change_that_named_only_would_block() {
     let fixture = orders().await;
-    fixture.sql("select postrider.watch('orders', 'order.changed', '{id}', '{state,price}')").await;
+    let watch = "select postrider.watch('orders', 'order.changed', '{id}', '{state,price}',
+        named_only => true)";
+    fixture.sql(watch).await;
     let retype = "alter table orders alter price type text, drop state";
     let refused = fixture.client.batch_execute(retype).await.expect_err("a trigger is on it");
     assert!(refused.as_db_error().is_some_and(|error| error.message().contains("state")));
@@ -79,29 +81,87 @@ async fn rewatch_applies_a_change_that_the_triggers_would_block() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_column_dropped_with_cascade_takes_the_updates_along_until_rewatch() {
+async fn columns_change_their_types_go_and_return_and_no_write_is_missed() {
+    for columns in ["'{state,price}'", "null"] {
+        let fixture = orders().await;
+        let watch =
+            format!("postrider.watch('orders', 'order.changed', '{{id}}', {columns}, 'new')");
+        fixture.sql(&format!("select {watch}; insert into orders (id, price) values (1, 0)")).await;
+
+        for (change, write, values) in [
+            ("alter id type bigint, alter price type int", "price = 1", r#""price": 1"#),
+            ("alter price type text", "price = '2'", r#""price": "2""#),
+            ("drop state cascade", "price = '3'", r#""price": "3"}"#),
+            ("add state int", "state = 4", r#""state": 4}"#),
+            ("rename price to cost", "cost = '5'", r#""price": "5""#),
+            ("alter cost type int using 6", "cost = 7", r#""price": 7"#),
+        ] {
+            // The first session has plans for the old columns, and the second has none.
+            fixture.sql(&format!("alter table orders {change}; update orders set id = id")).await;
+            let write = format!("update public.orders set {write}");
+            fixture.db.client().await.batch_execute(&write).await.unwrap();
+
+            let event = last(&fixture).await;
+            assert!(event.contains(values) && event.contains(r#""key": {"id": 1}"#), "{event}");
+        }
+        assert_eq!(fixture.count("select count(*) from postrider.event").await, 7);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn writes_go_on_without_the_columns_of_the_templates_or_the_key() {
     let fixture = orders().await;
-    fixture
-        .sql(
-            "select postrider.watch('orders', 'order.changed', '{id}', '{state,price}');
-             alter table orders drop state cascade;
-             insert into orders (id, price) values (1, 2); delete from orders",
-        )
-        .await;
-    assert_eq!(
-        last(&fixture).await,
-        r#"1 {"op": "deleted", "key": {"id": 1}, "old": {"price": 2}}"#
-    );
-    fixture
-        .sql(
-            "select postrider.rewatch('orders'); insert into orders values (2);
-      update orders set price = 3",
-        )
-        .await;
-    assert_eq!(
-        last(&fixture).await,
-        r#"2 {"op": "updated", "key": {"id": 2}, "changed": ["price"]}"#
-    );
+    let watch = "select postrider.watch('orders', 'order.changed', 'order:{id}', key => '{state}');
+        insert into orders (id, state, price) values (1, 'new', 0)";
+    fixture.sql(&format!("alter table orders alter state set not null; {watch}")).await;
+
+    for column in ["state", "id"] {
+        let change =
+            format!("alter table orders drop {column}; update orders set price = price + 1");
+        fixture.sql(&change).await;
+        assert!(last(&fixture).await.ends_with(r#""changed": ["price"]}"#));
+        assert!(fixture.found_by("watches").await[0].contains(column));
+    }
+    assert_eq!(fixture.count("select count(*) from postrider.event").await, 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_writer_whose_snapshot_is_older_than_a_migration_still_names_its_row() {
+    let fixture = orders().await;
+    let watch = "select postrider.watch('orders', 'order.changed', 'order:{id}', include => 'new')";
+    fixture.sql(&format!("{watch}; insert into orders (id) values (1)")).await;
+    let writer = fixture.db.client().await;
+
+    for (change, write, expected) in [
+        ("drop note", "update public.orders set price = 1", r#"order:1 {"op": "updated", "key""#),
+        ("alter id type bigint", "insert into public.orders values (2)", r#""key": {"id": 2}"#),
+    ] {
+        writer.batch_execute("begin isolation level repeatable read; select").await.unwrap();
+        fixture.sql(&format!("alter table orders {change}")).await;
+        writer.batch_execute(&format!("{write}; commit")).await.unwrap();
+
+        let event = last(&fixture).await;
+        assert!(event.contains(expected), "{event}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_restore_a_column_is_known_by_its_place_or_else_reported() {
+    let fixture = orders().await;
+    let restored = "select postrider.watch('orders', 'order.changed', '{id}', '{note}', 'new');
+        update postrider.watch_layout set table_oid = 1, numbers = '{1,3,5,7}';
+        alter table orders rename note to remark; insert into orders values (1, 's', 'n')";
+    fixture.sql(restored).await;
+    assert!(last(&fixture).await.ends_with(r#""new": {"note": "n"}}"#));
+
+    // Another column has come to its place, whose values must not get into the events.
+    let shifted = "alter table orders drop state, add secret text;
+        alter table orders rename remark to comment;
+        insert into orders values (2, 'n', 1, 'hidden')";
+    fixture.sql(shifted).await;
+    assert!(last(&fixture).await.ends_with(r#""new": {}}"#));
+    let found = fixture.found_by("watches").await;
+    assert!(found[0].ends_with("watched columns have been dropped: note"), "{found:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

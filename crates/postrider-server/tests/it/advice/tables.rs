@@ -15,6 +15,7 @@ troubles! {
         a_watched_table_is_replaced: ["watches"],
         the_triggers_of_a_watch_are_disabled: ["watches", "BrokenWatch"],
         a_watched_column_is_dropped: ["watches"],
+        the_column_of_a_subject_is_dropped: ["watches"],
         a_watched_column_is_renamed: ["watches"],
         a_new_column_has_a_former_name: ["watches"],
         the_column_of_a_subject_is_nullable: ["watches"],
@@ -25,6 +26,7 @@ troubles! {
         the_table_of_a_timer_is_dropped: ["timers"],
         the_triggers_of_a_timer_are_disabled: ["timers"],
         the_column_of_a_timer_is_renamed: ["timers"],
+        the_rows_of_a_timer_change_unseen: ["timers"],
         the_kind_of_a_timer_is_deleted: ["timers"],
         a_timer_has_not_covered_its_table: ["timers"],
         an_outbox_is_dropped: ["adoptions"],
@@ -85,7 +87,13 @@ async fn the_triggers_of_a_watch_are_disabled(site: &mut Site) {
 }
 
 async fn a_watched_column_is_dropped(site: &mut Site) {
-    break_watch(site, "narrowed", "", "alter table TABLE drop note cascade").await;
+    break_watch(site, "narrowed", "--columns code,note", "alter table TABLE drop note").await;
+}
+
+async fn the_column_of_a_subject_is_dropped(site: &mut Site) {
+    watch(site, "nameless", "", "alter table TABLE drop code").await;
+    let insert = format!("insert into {} values (9)", table("nameless"));
+    site.probe(&insert, "select count(*) = 1 from postrider.event where subject = 'nameless:9'");
 }
 
 async fn a_watched_column_is_renamed(site: &mut Site) {
@@ -181,6 +189,10 @@ async fn the_column_of_a_timer_is_renamed(site: &mut Site) {
     break_timer(site, "nudge", "alter table TABLE rename at to starts_at").await;
 }
 
+async fn the_rows_of_a_timer_change_unseen(site: &mut Site) {
+    break_timer(site, "restore", "set local session_replication_role = replica").await;
+}
+
 async fn the_kind_of_a_timer_is_deleted(site: &mut Site) {
     create_appointments(site, "expire").await;
     set_timer(site, "expire").await;
@@ -270,6 +282,14 @@ pub(super) fn ways() -> Vec<Way> {
         way("or watch the table with another template", async |site, _| {
             let watch = format!("postrider watch '{}' nullable.happened", table("nullable"));
             site.run(&format!("{watch} 'nullable:{{id}}'")).await;
+        }),
+        way("repeat `postrider watch` with another template", async |site, _| {
+            let watch = format!("postrider watch '{}' nameless.happened", table("nameless"));
+            site.run(&format!("{watch} 'nameless:{{id}}'")).await;
+        }),
+        way("remove them from its declaration", async |site, _| {
+            let watch = format!("postrider watch '{}' narrowed.happened", table("narrowed"));
+            site.run(&format!("{watch} 'narrowed:{{code}}' --columns code")).await;
         }),
         way("without --columns for all", async |site, _| {
             let watch = format!("postrider watch '{}' older.happened", table("older"));

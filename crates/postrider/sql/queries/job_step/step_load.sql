@@ -17,6 +17,8 @@ select s.name::text collate "default" as name,
   (s.kind is not null and s.failures > 0 and s.is_handled is null) is true as is_unhandled,
   s.finished_at is null as is_open,
   s.type is null as is_sleep,
+  case when s.finished_at is null then null else {step_ended_at(step => s)} end as ended_at,
+  clock_timestamp() as read_at,
   case when s.kind = 'failure' and s.finished_at is null
     then (extract(epoch from s.since - ({now})) * 1000000)::bigint end as backoff_us,
   s.digests, s.highest_version, s.outline, s.differences, s.hold is not null as is_held,

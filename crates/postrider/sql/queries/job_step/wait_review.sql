@@ -1,10 +1,12 @@
 -- Looks at an open wait in a race again.
 --
 -- Parameters:
---   :job_id  bigint
---   :token   bigint  of the job's lease
---   :name    text    of the step
+--   :job_id    bigint
+--   :token     bigint       of the job's lease
+--   :name      text         of the step
+--   :rival_at  timestamptz  when the wait of another branch has ended, or null
 --
 -- Always one row, with either a result or a delay.
 select w.result, (extract(epoch from w.delay) * 1000000)::bigint as delay_us
-from {schema}.review_wait(:job_id, :token, :name, :clock_shift * interval '1 microsecond') w
+from {schema}.review_wait(
+  :job_id, :token, :name, :clock_shift * interval '1 microsecond', :rival_at) w

@@ -1,5 +1,6 @@
 -- Deletes unique keys whose job has left the history, unless they were given a longer lifetime or
--- list an earlier job that is unfinished. The remaining keys are checked again one window later.
+-- list an earlier job that is unfinished. The remaining keys are checked again one window later,
+-- and those of timers, which are many and last long, up to 30 days later.
 --
 -- Parameters:
 --   :rows_max    bigint
@@ -40,7 +41,9 @@ forgotten as (
 
 kept as (
   update {schema}.unique_key u
-  set looked_at = clock_timestamp() + :clock_shift * interval '1 microsecond'
+  set looked_at = clock_timestamp() + :clock_shift * interval '1 microsecond' + case
+    when u.timer_time is null then interval '0'
+    else greatest(least(u.kept_until - ({now}), interval '30 days'), interval '0') end
   where u.hash = any(array(select hash from judged where not gone))
 )
 

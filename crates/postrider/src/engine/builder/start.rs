@@ -112,6 +112,7 @@ impl EngineBuilder {
         let is_in_fleet = main.is_some() || self.fleet.is_some();
         let storing = self.store_declarations(&store, &subscriptions, is_strict, is_in_fleet);
         let stored = Box::pin(storing).await?;
+        let timers = Box::pin(self.timers_in(&store)).await?;
         if self.database.settings_known().is_some_and(Settings::is_read_only) {
             tracing::warn!("{READ_ONLY}");
         }
@@ -126,6 +127,7 @@ impl EngineBuilder {
         let config = Config {
             declared: own,
             app: stored.app,
+            timers,
             forwards: stored.forwards,
             sinks: self.sinks,
             function_slots,

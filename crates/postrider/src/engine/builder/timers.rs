@@ -11,7 +11,7 @@ use super::watches::{OWNER_HINT, is_missing_table, require_owner};
 use crate::admin::Admin;
 use crate::model::timer::{Timer, TimerReport};
 use crate::model::watch::{WatchSnapshot, WatchState};
-use crate::store::{Store, missing_table};
+use crate::store::{Store, StoredSubscription, missing_table};
 use crate::{Error, ErrorKind, Subscription};
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(10);
@@ -84,6 +84,47 @@ impl EngineBuilder {
         }
         Ok(Some(stored.id))
     }
+
+    /// Returns the declared timers whose tables exist, with the full names of those.
+    pub(super) async fn timers_in(&self, store: &Store) -> Result<Vec<Timer>, Error> {
+        let mut timers = Vec::new();
+        for declared in &self.app.timers {
+            let table = store.full_table_name(&declared.table).await?;
+            timers.extend(table.map(|table| Timer { table, ..declared.clone() }));
+        }
+        Ok(timers)
+    }
+
+    /// Says for a rehearsal what a start would do about the timers that differ from the stored
+    /// ones.
+    pub(super) async fn remarks_on_timers(
+        &self,
+        store: &Store,
+        kinds: &[StoredSubscription],
+    ) -> Result<Vec<String>, Error> {
+        let mut remarks = Vec::new();
+        for timer in self.timers_in(store).await? {
+            let Some(stored) = store.timer(&timer.kind).await? else { continue };
+            let comparable = stored.comparable_with(&timer);
+            if comparable == timer {
+                continue;
+            }
+
+            let own = self.subscriptions.iter().find(|own| own.0.name == timer.kind);
+            let kind = kinds.iter().find(|kind| kind.is_named(&timer.kind));
+            let is_older =
+                own.zip(kind).is_some_and(|(own, kind)| own.0.version < kind.declared.version);
+            let what = describe(&timer);
+            remarks.push(if is_older {
+                let differences = comparable.differences_from(&timer);
+                format!("{what} would stay as a higher version has set it: {differences}")
+            } else {
+                let differences = timer.differences_from(&comparable);
+                format!("{what} would change, and its waiting jobs with it: {differences}")
+            });
+        }
+        Ok(remarks)
+    }
 }
 
 /// Whether newer code has declared a higher version of a timer's kind than this engine does.
@@ -103,7 +144,7 @@ async fn update(store: &Store, timer: &Timer, stored: &TimerReport) -> Result<()
         WatchState::Lost | WatchState::Partial => true,
         // A disabled trigger is an operator's doing, and stays.
         WatchState::Disabled => false,
-        _ => !stored.covers_existing_rows(),
+        _ => !stored.covers_existing_rows() || store.is_timer_altered(stored.id).await?,
     };
     if !(has_changed || needs_repair) {
         return Ok(());

@@ -18,6 +18,7 @@ mod record;
 mod request;
 mod rules;
 mod runners;
+mod trial;
 mod turns;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -35,6 +36,7 @@ pub(super) use self::open_steps::OpenSteps;
 pub(super) use self::races::RaceResult;
 pub(super) use self::request::{Branch, Place, Reply, Request, StepChange, Ticket, Work};
 pub(super) use self::rules::{warning_of_missing_log, warning_of_timeout};
+pub(super) use self::trial::{Purpose, Trial, WaitEnd};
 use super::stop::StopReason;
 use crate::JobLease;
 use crate::engine::settle::AttemptEnd;
@@ -89,6 +91,10 @@ pub(super) struct Checkpoints {
     version: i32,
     /// Those of the earlier runs, if any has asked for a step.
     earlier: Option<Versions>,
+    /// Whether an earlier run may have broken off.
+    is_retry: bool,
+    /// What a rehearsal wants of the run.
+    trial: Option<Arc<Trial>>,
     began: Instant,
     pub(super) open: Arc<OpenSteps>,
     pub(super) suspension: OnceLock<Suspension>,
@@ -118,6 +124,14 @@ pub(super) struct StepTerms {
     pub(super) is_rehearsal: bool,
 }
 
+/// What one job brings to its steps.
+pub(super) struct JobTerms {
+    pub(super) lease: JobLease,
+    pub(super) earlier: Option<Versions>,
+    pub(super) is_retry: bool,
+    pub(super) trial: Option<Arc<Trial>>,
+}
+
 impl StepTerms {
     /// Whether the program has set `strict`, and not only the library of Java, which always does.
     pub(super) fn is_fully_strict(&self) -> bool {
@@ -128,8 +142,7 @@ impl StepTerms {
 impl Checkpoints {
     pub(super) fn new(
         terms: &StepTerms,
-        lease: JobLease,
-        earlier: Option<Versions>,
+        JobTerms { lease, earlier, is_retry, trial }: JobTerms,
         handler: &Arc<str>,
         policy: &Arc<ClaimPolicy>,
         open: &Arc<OpenSteps>,
@@ -147,6 +160,8 @@ impl Checkpoints {
             is_rehearsal: terms.is_rehearsal,
             version: terms.version,
             earlier: earlier.filter(|_| !terms.takes_batches),
+            is_retry,
+            trial,
             began: Instant::now(),
             open: Arc::clone(open),
             suspension: OnceLock::new(),

@@ -7,9 +7,9 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::call::{CallContext, CallExit, CallResult};
-use super::checkpoints::{Checkpoints, StepTerms};
+use super::checkpoints::{Checkpoints, JobTerms, Purpose, StepTerms, Trial};
 use crate::model::difference::Versions;
-use crate::store::{ClaimPolicy, ClaimedJob, JobPayload};
+use crate::store::{ClaimPolicy, ClaimedJob, EnqueuedJob, JobPayload, NO_TOKEN};
 use crate::{Error, JobLease};
 
 /// Does the work of a subscription's jobs.
@@ -42,6 +42,12 @@ pub(crate) trait Consumer: Send + Sync {
 
     /// Whether the consumer is a batch handler, whose calls succeed or fail as a whole.
     fn takes_batches(&self) -> bool {
+        false
+    }
+
+    /// Whether the consumer can convert a job's payload for its handler without calling that, as a
+    /// rehearsal asks it to.
+    fn can_read(&self) -> bool {
         false
     }
 
@@ -118,6 +124,8 @@ pub(crate) struct JobInput {
     pub(crate) lease: JobLease,
     /// `None` unless an earlier run has asked for a step.
     pub(crate) versions: Option<Versions>,
+    /// What a rehearsal wants of the call.
+    pub(super) trial: Option<Arc<Trial>>,
 }
 
 impl JobInput {
@@ -145,7 +153,42 @@ impl JobInput {
             lease: job.lease,
             versions: job.versions,
             made_at: (job.origin == "fanout").then_some(job.due_at),
+            trial: None,
         })
+    }
+
+    /// Returns a job as a schedule would enqueue it. Its id is the negative of the schedule's.
+    pub(super) fn of_schedule(
+        id: i64,
+        job: EnqueuedJob,
+        kind: &Arc<str>,
+        policy: ClaimPolicy,
+    ) -> Self {
+        Self {
+            key: job.key.clone(),
+            payload: JobPayload::Enqueued(job),
+            subscription: Arc::clone(kind),
+            subscription_id: 0,
+            database: None,
+            attempt: 1,
+            is_last_attempt: false,
+            is_isolated: false,
+            step: 1,
+            policy: Arc::new(policy),
+            is_replay: false,
+            replay_id: None,
+            own_key: None,
+            made_at: None,
+            run: None,
+            lease: JobLease { job_id: -id, token: NO_TOKEN },
+            versions: None,
+            trial: None,
+        }
+    }
+
+    /// Whether a rehearsal only wants to know if the handler can read the payload.
+    pub(super) fn is_read_only(&self) -> bool {
+        self.trial.as_ref().is_some_and(|trial| trial.purpose == Purpose::Read)
     }
 
     /// Prepares the steps of a call that begins with this job.
@@ -157,8 +200,12 @@ impl JobInput {
         context.steps.get_or_init(|| {
             Checkpoints::new(
                 terms,
-                self.lease,
-                self.versions,
+                JobTerms {
+                    lease: self.lease,
+                    earlier: self.versions,
+                    is_retry: self.attempt > 1,
+                    trial: self.trial.clone(),
+                },
                 &self.subscription,
                 &self.policy,
                 &context.open_steps,

@@ -39,6 +39,7 @@ enum HandlerInput {
 /// A handler's function, with what it needs of the engine.
 struct FunctionConsumer {
     function: Function,
+    reader: Option<Reader>,
     takes_batches: bool,
     completes_in_transaction: bool,
     sends: bool,
@@ -55,6 +56,10 @@ impl Consumer for FunctionConsumer {
     ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
             let Some(first) = jobs.first() else { return CallResult::default() };
+            if first.is_read_only() {
+                return context.finish(AttemptEnd::of(self.read(first)));
+            }
+
             let timeout = first.policy.timeout;
             let leases = Vec::from_iter(jobs.iter().map(|job| job.lease));
             let checkpoints = first.checkpoints(&self.terms, &context);
@@ -99,6 +104,10 @@ impl Consumer for FunctionConsumer {
         self.sends
     }
 
+    fn can_read(&self) -> bool {
+        self.reader.is_some()
+    }
+
     fn takes_batches(&self) -> bool {
         self.takes_batches
     }
@@ -109,6 +118,15 @@ impl Consumer for FunctionConsumer {
 }
 
 impl FunctionConsumer {
+    fn read(&self, job: &JobInput) -> Result<(), HandlerError> {
+        match (self.reader, &job.payload) {
+            (Some(reader), JobPayload::Enqueued(enqueued)) => {
+                reader(&job.subscription, &enqueued.arguments)
+            }
+            _ => Err(misplaced("enqueued job")),
+        }
+    }
+
     /// Calls `function` in a transaction of the engine, which then completes the jobs and commits.
     async fn in_transaction(
         &self,
@@ -209,6 +227,8 @@ fn input_of_job(
 #[derive(Clone)]
 pub(crate) struct Handler {
     code: HandlerCode,
+    /// `None` if the function gets its payload as JSON, or is in another process.
+    reader: Option<Reader>,
     /// Whether it is a batch handler.
     pub(crate) takes_batches: bool,
     /// Whether it completes its jobs in the transaction of their work: its own, or the engine's.
@@ -216,6 +236,9 @@ pub(crate) struct Handler {
     /// See [`Consumer::sends`].
     sends: bool,
 }
+
+/// Tries to deserialize the arguments of a job of the named kind.
+type Reader = fn(&str, &RawValue) -> Result<(), HandlerError>;
 
 /// How a handler's steps are judged.
 #[derive(Clone, Copy)]
@@ -262,10 +285,16 @@ impl Handler {
         let completes_in_transaction = matches!(function, Function::InTransaction(_));
         Self {
             code: HandlerCode::Function(function),
+            reader: None,
             takes_batches: false,
             completes_in_transaction,
             sends: false,
         }
+    }
+
+    fn of_job_function<A: DeserializeOwned>(function: Function) -> Self {
+        let reader: Reader = |kind, json| arguments_of::<A>(kind, json).map(drop);
+        Self { reader: Some(reader), ..Self::of_function(function) }
     }
 
     /// Marks a handler of the engine's own whose work is to send a message.
@@ -284,6 +313,7 @@ impl Handler {
             takes_batches: handler.takes_batches,
             completes_in_transaction: false,
             sends: false,
+            reader: None,
             code: HandlerCode::Piped(handler),
         }
     }
@@ -353,7 +383,7 @@ impl Handler {
         F: Fn(Job<A>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        Self::of_function(Function::Plain(Arc::new(move |input| match typed(input) {
+        Self::of_job_function::<A>(Function::Plain(Arc::new(move |input| match typed(input) {
             Ok(job) => boxed(function(job)),
             Err(error) => boxed(async { Err::<(), _>(error) }),
         })))
@@ -368,11 +398,11 @@ impl Handler {
             + Sync
             + 'static,
     {
-        Self::of_function(Function::InTransaction(Arc::new(move |input, transaction| match typed(
-            input,
-        ) {
-            Ok(job) => function(job, transaction),
-            Err(error) => Box::pin(async { Err(error) }),
+        Self::of_job_function::<A>(Function::InTransaction(Arc::new(move |input, transaction| {
+            match typed(input) {
+                Ok(job) => function(job, transaction),
+                Err(error) => Box::pin(async { Err(error) }),
+            }
         })))
     }
 
@@ -393,7 +423,7 @@ impl Handler {
         mode: HandlerMode,
     ) -> Arc<dyn Consumer> {
         let HandlerMode { version, is_strict, continues_after_rollback, is_rehearsal } = mode;
-        let Self { code, takes_batches, completes_in_transaction, sends } = self;
+        let Self { code, reader, takes_batches, completes_in_transaction, sends } = self;
         let host = match &code {
             HandlerCode::Function(Function::Plain(_)) => Host::Engine,
             HandlerCode::Function(Function::InTransaction(_)) => Host::EngineTransaction,
@@ -422,6 +452,7 @@ impl Handler {
         match code {
             HandlerCode::Function(function) => Arc::new(FunctionConsumer {
                 function,
+                reader,
                 takes_batches,
                 completes_in_transaction,
                 sends,
@@ -441,12 +472,15 @@ fn boxed(
     Box::pin(future.map(AttemptEnd::of))
 }
 
-/// Deserializes the job's arguments. A mismatch is retryable, because during a deployment another
-/// process may understand them.
 fn typed<A: DeserializeOwned>(input: HandlerInput) -> Result<Job<A>, HandlerError> {
     let HandlerInput::Job(job) = input else { return Err(misplaced("enqueued job")) };
-    let arguments = serde_json::from_str(job.arguments.get()).map_err(|error| {
-        HandlerError::retry(format!("invalid arguments for `{}`: {error}", job.kind))
-    })?;
+    let arguments = arguments_of(&job.kind, &job.arguments)?;
     Ok(job.with(arguments))
+}
+
+/// Deserializes a job's arguments. A mismatch is retryable, because during a deployment another
+/// process may understand them.
+fn arguments_of<A: DeserializeOwned>(kind: &str, json: &RawValue) -> Result<A, HandlerError> {
+    serde_json::from_str(json.get())
+        .map_err(|error| HandlerError::retry(format!("invalid arguments for `{kind}`: {error}")))
 }

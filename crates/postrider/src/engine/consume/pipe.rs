@@ -31,6 +31,7 @@ const EXIT_WITHIN: Duration = STOP_GRACE.saturating_mul(6);
 
 /// A worker's handler.
 #[derive(Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "these are independent settings")]
 pub(crate) struct PipedHandler {
     pub(crate) link: Arc<Link>,
     /// How long a handler may go on after it was asked to stop.
@@ -40,6 +41,8 @@ pub(crate) struct PipedHandler {
     pub(crate) takes_batches: bool,
     pub(crate) is_in_fleet: bool,
     pub(crate) answers_probes: bool,
+    /// Whether the worker knows the jobs that a rehearsal sends only to be read.
+    pub(crate) reads: bool,
     pub(crate) on_difference: Option<OnDifference>,
 }
 
@@ -91,6 +94,10 @@ impl Consumer for PipeConsumer {
 
     fn takes_batches(&self) -> bool {
         self.handler.takes_batches
+    }
+
+    fn can_read(&self) -> bool {
+        self.handler.reads
     }
 
     fn is_quiet(&self) -> bool {

@@ -25,12 +25,15 @@ const PROTOCOL: u32 = 1;
 /// The first line, as the worker sends it.
 #[derive(Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[expect(clippy::struct_excessive_bools, reason = "these are independent settings")]
 struct StartLine {
     r#type: IgnoredAny,
     protocol: IgnoredAny,
     fleet: bool,
     password_callback: bool,
     probes: bool,
+    /// Whether a rehearsal may send jobs that are only to be read.
+    reads: bool,
     /// What follows a difference from a job's record. By default, `strict` decides.
     on_difference: Option<OnDifference>,
     strict: Option<bool>,
@@ -79,6 +82,7 @@ impl Default for StartLine {
             fleet: false,
             password_callback: false,
             probes: false,
+            reads: false,
             on_difference: None,
             strict: None,
             continue_after_rollback: None,
@@ -106,11 +110,13 @@ impl Default for StartLine {
 }
 
 /// A valid first line.
+#[expect(clippy::struct_excessive_bools, reason = "these are independent settings")]
 pub(super) struct WorkerDeclarations {
     /// Whether the worker can tell the databases of a fleet apart.
     pub(super) knows_fleets: bool,
     has_password_callback: bool,
     answers_probes: bool,
+    reads: bool,
     on_difference: Option<OnDifference>,
     strict: Option<bool>,
     continue_after_rollback: Option<bool>,
@@ -161,6 +167,7 @@ impl WorkerDeclarations {
             knows_fleets: line.fleet,
             has_password_callback: line.password_callback,
             answers_probes: line.probes,
+            reads: line.reads,
             on_difference: line.on_difference,
             strict: line.strict,
             continue_after_rollback: line.continue_after_rollback,
@@ -209,6 +216,7 @@ impl WorkerDeclarations {
                 takes_batches: declared.takes_batches,
                 is_in_fleet: builder.fleet.is_some(),
                 answers_probes: self.answers_probes,
+                reads: self.reads,
                 on_difference: self.on_difference,
             });
             builder = builder.consume(declared.subscription.clone(), handler);

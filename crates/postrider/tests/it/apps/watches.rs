@@ -97,7 +97,7 @@ async fn a_start_that_repairs_a_watch_says_that_changes_were_missed() {
     let start = || warnings("is repaired", watching(&fixture, 1, orders()));
     assert_eq!(start().await, [""; 0]);
 
-    fixture.sql("alter table orders drop price cascade").await;
+    fixture.sql("drop trigger postrider_watch_1_update on orders").await;
     let advice = "postrider watch 'public.orders' changed --snapshot=again";
     let lines = start().await;
     assert!(matches!(&lines[..], [line] if line.contains(advice)), "{lines:?}");

@@ -73,6 +73,105 @@ async fn an_event_that_came_before_the_deadline_wins_although_no_engine_ran() {
 }
 
 #[tokio::test]
+async fn what_happened_first_wins_whenever_an_engine_runs() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        let heard = |name: &'static str| {
+            let wait = Wait::new(name, job.id().to_string(), 100 * HOUR);
+            async move { steps.wait(name, wait).await.map(drop) }
+        };
+        let race = steps.race("r").branch("a", heard("a")).branch("b", heard("b"));
+        Ok(json!(race.branch("late", steps.sleep("late", HOUR)).await?.branch))
+    }
+    let happening = |id: usize, what: &str| match what {
+        "late" => format!(
+            "update job set due_at = now() where id = {id};
+            update job_step set due_at = clock_timestamp() where job_id = {id} and name = 'late'"
+        ),
+        event => format!("select record('{event}', '{id}')"),
+    };
+
+    let orders = [["a", "b"], ["b", "a"], ["a", "late"], ["late", "a"], ["late", "b"], ["b", "a"]];
+    let fixture = declared().await;
+    fixture.after("select enqueue('k') from generate_series(1, 6)", handler).await;
+    for (id, order) in (1..).zip(orders) {
+        fixture.sql(&order.map(|what| happening(id, what)).join("; ")).await;
+    }
+
+    // The events of two more races are there before those begin.
+    let before = "select enqueue('k'), enqueue('k'), record('b', '7'), record('a', '7'),
+        record('a', '8'), record('b', '8')";
+    let winners = orders.map(|order| order[0]).into_iter().chain(["b", "a"]);
+    let ends = Vec::from_iter(winners.map(|winner| format!(r#"completed 1 "{winner}""#)));
+    assert_eq!(fixture.after(before, handler).await, ends);
+}
+
+#[tokio::test]
+async fn a_condition_beats_a_sleep_only_if_its_change_came_first() {
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        let is_first_run = job.headers().is_empty();
+        let wait = Wait::new("a", job.id().to_string(), 100 * HOUR);
+        let changed = async {
+            let check = async { Ok(Some(true).filter(|_| !is_first_run)) };
+            steps.wait_until("changed", wait, check).await.map(drop)
+        };
+        let race = steps.race("r").branch("changed", changed);
+        Ok(json!(race.branch("late", steps.sleep("late", HOUR)).await?.branch))
+    }
+
+    let fixture = declared().await;
+    fixture.after("select enqueue('k'), enqueue('k')", handler).await;
+    let changes = r#"update subscription set paused_at = now();
+        update job set headers = '{"a": "b"}';
+        select record('a', '1'); select advance_time('2 hours'); select record('a', '2')"#;
+    fixture.after(changes, handler).await;
+
+    let ends = fixture.after("update subscription set paused_at = null", handler).await;
+    assert_eq!(ends, [r#"completed 1 "changed""#, r#"completed 1 "late""#]);
+}
+
+#[tokio::test]
+async fn the_branches_of_a_race_and_of_a_join_log_each_line_once() {
+    async fn reminders(job: &Job<Value>) -> Result<(), HandlerError> {
+        let steps = job.steps();
+        for round in 0..3 {
+            steps.sleep(&format!("grace {round}"), HOUR).await?;
+            job.log("overdue");
+            steps.run(&format!("remind {round}"), async { Ok(()) }).await?;
+            job.log(format!("sent {round} at {:?}", std::time::Instant::now()));
+        }
+        Ok(())
+    }
+    async fn handler(job: Job<Value>) -> Output {
+        let steps = job.steps();
+        job.log("begun");
+        if job.id() == 1 {
+            let paid = async { data_of(steps, "a".into(), "a").await.map(drop) };
+            steps.race("r").branch("paid", paid).branch("late", reminders(&job)).await?;
+        } else {
+            let brief =
+                async { steps.sleep("brief", HOUR).await.map(|()| job.log("brief is over")) };
+            tokio::try_join!(brief, reminders(&job))?;
+        }
+        Ok(Value::Null)
+    }
+
+    let fixture = declared().await;
+    fixture.after("select enqueue('k'), enqueue('k')", handler).await;
+    for _ in 0..3 {
+        fixture.after("select advance_time('61 minutes')", handler).await;
+    }
+
+    let logs = "select string_agg(line, ', ' order by line) from (
+          select job_id, split_part(data #>> '{}', ' at ', 1) as line from log_entry) e
+        group by job_id order by job_id";
+    let reminded = "overdue, overdue, overdue, sent 0, sent 1, sent 2";
+    let expected = [format!("begun, {reminded}"), format!("begun, brief is over, {reminded}")];
+    assert_eq!(fixture.texts(logs).await, expected);
+}
+
+#[tokio::test]
 async fn a_sleep_ends_while_a_step_runs() {
     async fn handler(job: Job<Value>) -> Output {
         let steps = job.steps();

@@ -54,6 +54,34 @@ async fn a_start_sets_changes_and_repairs_a_timer_unless_its_kind_is_older() {
 }
 
 #[tokio::test]
+async fn a_start_looks_at_the_rows_again_after_their_columns_were_altered() {
+    let fixture = Fixture::new().await;
+    fixture.sql(&format!("{TABLE}; insert into t values (1, '2090-01-09Z')")).await;
+    app(&fixture, 1).timer(reminder(1)).declare_only().await.unwrap();
+
+    fixture.sql("alter table t alter at type date using at + interval '36 hours'").await;
+    app(&fixture, 1).timer(reminder(1)).declare_only().await.unwrap();
+    assert_eq!(fixture.texts(WAITING).await, ["visit:1  2090-01-09"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_doctor_reports_a_timer_that_no_running_code_declares_as_it_is_stored() {
+    let fixture = Fixture::new().await;
+    fixture.sql(TABLE).await;
+    app(&fixture, 2).timer(reminder(2)).declare_only().await.unwrap();
+
+    let rolled_back = app(&fixture, 1).timer(reminder(1)).start().await.unwrap();
+    let found = "timer of k on t is not as any running code declares it: due 2d before at, not due \
+        1d before at";
+    assert_eq!(fixture.found_by("timers").await, [found]);
+
+    let raised = app(&fixture, 3).timer(reminder(1)).start().await.unwrap();
+    assert_eq!(fixture.found_by("timers").await, ["1 timer follows every row of its table"]);
+    rolled_back.shutdown().await;
+    raised.shutdown().await;
+}
+
+#[tokio::test]
 async fn a_test_lets_a_rows_time_come() {
     let fixture = Fixture::new().await;
     fixture.sql(TABLE).await;

@@ -3,7 +3,9 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::{Duration, Instant};
 
-use super::rank::Rank;
+use time::OffsetDateTime;
+
+use super::rank::{Clock, Rank};
 use super::record::Record;
 use super::runners::Race;
 use super::{Branch, Ticket, Work};
@@ -100,6 +102,7 @@ impl Call {
 pub(super) struct Stored {
     pub(super) result: StepResult,
     pub(super) rank: Rank,
+    pub(super) ended_at: OffsetDateTime,
     /// Whether it or a child of it has failed.
     pub(super) has_failed: bool,
     /// Whether the handler has begun no step after that failure.
@@ -110,9 +113,9 @@ pub(super) struct Stored {
 /// A wait that an earlier run has left open.
 #[derive(Clone, Copy)]
 pub(super) struct Resumed {
-    /// How many of them have earlier deadlines.
-    pub(super) place: usize,
     pub(super) is_sleep: bool,
+    /// When its condition may have come true, if it is one in a race.
+    pub(super) changed_at: Option<OffsetDateTime>,
     is_asked: bool,
 }
 
@@ -147,8 +150,12 @@ pub(super) struct Calls {
     unasked: BTreeSet<usize>,
     /// The orders of all that it has not asked for, as a branch that lags behind still may.
     never_asked: BTreeSet<usize>,
-    /// A counter that serves as the time.
-    clock: usize,
+    /// The time up to which each open wait of a race is known to have lasted.
+    pub(super) lasted_until: HashMap<String, OffsetDateTime>,
+    pub(super) clock: Clock,
+    /// How many results earlier runs have stored, and how many this run has got.
+    stored_count: usize,
+    new_count: usize,
 }
 
 impl Calls {
@@ -168,7 +175,10 @@ impl Calls {
             expected: BTreeSet::new(),
             unasked: BTreeSet::new(),
             never_asked: BTreeSet::new(),
-            clock: 0,
+            lasted_until: HashMap::new(),
+            clock: Clock::at(OffsetDateTime::now_utc()),
+            stored_count: 0,
+            new_count: 0,
         }
     }
 
@@ -177,19 +187,25 @@ impl Calls {
         let names = finished.chain(steps.open.iter().map(|wait| wait.name.clone())).collect();
         self.record.load(steps.record, names);
 
+        // The clock of another server may have been ahead.
+        let times = steps.finished.iter().map(|step| step.ended_at).chain(steps.read_at);
+        self.clock = Clock::at(times.max().unwrap_or_else(OffsetDateTime::now_utc));
+
+        self.stored_count = steps.finished.len();
         self.expected = (0..steps.finished.len()).collect();
         self.unasked.clone_from(&self.expected);
         self.never_asked.clone_from(&self.expected);
 
         for (order, step) in steps.finished.into_iter().enumerate() {
-            let FinishedStep { name, result, is_unhandled } = step;
+            let FinishedStep { name, result, is_unhandled, ended_at } = step;
             let has_failed = is_unhandled || result.is_err();
             let rank = Rank::Stored(order);
-            let stored = Stored { result, rank, has_failed, is_unhandled, is_returned: false };
+            let stored =
+                Stored { result, rank, ended_at, has_failed, is_unhandled, is_returned: false };
             self.results.insert(name, stored);
         }
-        for (place, wait) in steps.open.into_iter().enumerate() {
-            let resumed = Resumed { place, is_sleep: wait.is_sleep, is_asked: false };
+        for wait in steps.open {
+            let resumed = Resumed { is_sleep: wait.is_sleep, changed_at: None, is_asked: false };
             self.resumed.insert(wait.name, resumed);
         }
 
@@ -303,8 +319,31 @@ impl Calls {
         std::iter::successors(outer(call), move |call| outer(call)).take(self.open.len())
     }
 
-    pub(super) fn tick(&mut self) -> usize {
-        self.clock += 1;
-        self.clock
+    pub(super) fn next_rank(&mut self) -> Rank {
+        self.new_count += 1;
+        Rank::New(self.new_count)
+    }
+
+    /// Whether an earlier run may not have got as far as this result.
+    pub(super) fn may_be_new(&self, rank: Rank) -> bool {
+        !matches!(rank, Rank::Stored(order) if order + 1 < self.stored_count)
+    }
+
+    /// Keeps a result of this run. Without a time of its own, its call has ended now.
+    pub(super) fn keep(
+        &mut self,
+        name: &str,
+        result: StepResult,
+        has_failed: bool,
+        ended_at: Option<OffsetDateTime>,
+    ) -> Rank {
+        let rank = self.next_rank();
+        let ended_at = ended_at.unwrap_or_else(|| self.clock.now());
+
+        let is_unhandled = has_failed;
+        let stored =
+            Stored { result, rank, ended_at, has_failed, is_unhandled, is_returned: false };
+        self.results.insert(name.to_owned(), stored);
+        rank
     }
 }

@@ -3,6 +3,7 @@
 
 mod compare;
 mod oversights;
+mod rehearse;
 mod work;
 
 use std::sync::atomic::Ordering;
@@ -13,7 +14,7 @@ use serde_json::value::RawValue;
 use super::calls::{Call, Calls, Ending, Kind, Stage};
 use super::cancellation::Cancellation;
 use super::races::RaceResult;
-use super::rank::Rank;
+use super::rank::{End, Rank};
 use super::record::Record;
 use super::rules::{Rules, Verdict};
 use super::runners::LastCall;
@@ -59,7 +60,7 @@ struct Judge<'a, C> {
 
 /// Answers a handler's requests until its run is over.
 pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller) {
-    let turns = Turns::new(run.host);
+    let turns = Turns::new(run.host, run.is_rehearsal);
     let blocks = run.stops_at_difference || run.is_rehearsal;
     let calls = Calls::new(Record::new(run.version, blocks, run.began, run.policy.timeout));
     let mut judge = Judge {
@@ -213,8 +214,8 @@ impl<C: Caller> Judge<'_, C> {
                 let begun = self.begin(&name).await;
                 self.go_on(&name, begun);
             }
-            Turn::Review(name) => {
-                let reviewed = self.review(&name).await;
+            Turn::Review(name, rival_end) => {
+                let reviewed = self.review(&name, rival_end).await;
                 self.go_on(&name, reviewed);
             }
             Turn::Decide(decision) if !decision.is_final => self.pass_on_error(decision.winner),
@@ -291,10 +292,13 @@ impl<C: Caller> Judge<'_, C> {
         self.load().await.map_err(|error| StepHalt::of(&call.name, &error))?;
         self.obey(self.rules().admit(call, work))?;
 
-        match work {
-            Work::Children(children) => self.compare_children(&call.name, children).await,
-            _ => Ok(()),
+        if let Work::Children(children) = work {
+            self.compare_children(&call.name, children).await?;
         }
+        if self.run.is_rehearsal {
+            Box::pin(self.try_call(&call.name, work)).await?;
+        }
+        Ok(())
     }
 
     /// Reads the job's steps when its first begins.
@@ -345,6 +349,11 @@ impl<C: Caller> Judge<'_, C> {
         call.stage = stage;
         if is_handlers_turn {
             let ticket = call.ticket.take();
+            let kind = call.kind;
+            if matches!(kind, Kind::Step | Kind::Condition) {
+                let is_new = kind == Kind::Step && self.calls.record.has_caught_up();
+                self.run.log.note_work(is_new);
+            }
             self.reply(ticket, Reply::Run);
         }
     }
@@ -365,7 +374,7 @@ impl<C: Caller> Judge<'_, C> {
             self.run.open.note_stored();
             self.run.open.set_at_work(name, false);
             self.calls.record.saved.push(name.to_owned());
-            let rank = Rank::New(self.calls.tick());
+            let rank = self.calls.next_rank();
             self.go_on(name, Ok(Stage::Finished(rank)));
             if ticket.is_none() {
                 self.return_result(name);
@@ -436,20 +445,32 @@ impl<C: Caller> Judge<'_, C> {
             order = matches!(call.kind, Kind::Step | Kind::Condition).then_some(stored);
         }
 
-        let Call { name, branch, ticket, .. } = call;
+        let Call { name, kind, branch, ticket, .. } = call;
         let mut result = Ok(Box::<RawValue>::default());
         let mut has_failed = false;
+        let mut ended_at = self.calls.clock.now();
         if let Some(stored) = self.calls.results.get_mut(&name) {
             stored.is_returned = true;
             result = stored.result.clone();
             has_failed = stored.has_failed;
+            ended_at = stored.ended_at;
             self.unhandled.extend(stored.is_unhandled.then(|| name.clone()));
         }
 
         if let Some(branch) = branch {
-            self.calls.note_return_in(&branch, LastCall { name, rank, has_failed });
+            // The calls of a stored race's winner follow, and tell when that has ended.
+            let is_stored_race = kind == Kind::Race && matches!(rank, Rank::Stored(_));
+            let end = End { at: ended_at, is_of_wait: kind != Kind::Step };
+            let end = Some(end).filter(|_| !is_stored_race);
+            self.calls.note_return_in(&branch, LastCall { name, has_failed }, end);
         }
 
+        // The run that has stored a step has gone on behind it, unless it broke off.
+        let was_followed =
+            kind == Kind::Step && matches!(rank, Rank::Stored(_)) && !self.run.is_retry;
+        if self.calls.record.has_branches() && self.calls.may_be_new(rank) && !was_followed {
+            self.run.log.note_step(true, true);
+        }
         self.reply(ticket, Reply::Finished { result, order });
         self.turns.note_result();
     }
@@ -523,10 +544,9 @@ impl<C: Caller> Judge<'_, C> {
 
     fn reply(&mut self, ticket: Option<Ticket>, reply: Reply) {
         self.calls.record.note_activity();
-        if matches!(reply, Reply::Run) {
-            self.run.log.note_step(true);
-        } else if self.steps_at_most.is_some() {
-            self.run.log.note_step(self.calls.record.has_caught_up());
+        if self.steps_at_most.is_some() {
+            let record = &self.calls.record;
+            self.run.log.note_step(record.has_caught_up(), record.has_branches());
         }
 
         if let Some(ticket) = ticket {

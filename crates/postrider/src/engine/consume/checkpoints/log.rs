@@ -2,11 +2,17 @@
 //!
 //! An append never waits and never fails. A task stores the entries in chunks, and is there only
 //! while some are unsent. Those that find no room here become a gap in the log.
+//!
+//! Every run repeats the code between its stored steps, and its entries with it. Those on the way
+//! to a stored step are left out. A branch can also repeat entries behind its last step, or beside
+//! new ones of another branch, so there the entries are compared with the stored log.
 
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use postrider_core::DATA_BYTES_MAX;
+use serde_json::Value;
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
 
@@ -28,6 +34,8 @@ const FLUSH_WITHIN: Duration = Duration::from_secs(5);
 /// The entries of a run that are not stored yet.
 pub(in super::super) struct RunLog {
     state: Mutex<LogState>,
+    /// Is read when the first doubtful entry is about to be stored.
+    earlier: tokio::sync::Mutex<Option<EarlierEntries>>,
     /// Ends the pause of the task.
     hurry: Notify,
     /// Tells that the task has ended.
@@ -45,6 +53,14 @@ struct LogState {
     /// Whether the run is still catching up with its stored steps. An earlier run has logged what
     /// comes before one of those, so entries are held back.
     is_repeating: bool,
+    /// The entries that were left out for that reason, as far as there is room.
+    left_out: Vec<NewEntry>,
+    left_out_bytes: usize,
+    /// Whether no new step has begun yet, so that a branch may still repeat entries.
+    may_repeat: bool,
+    /// How many of the unsent entries, from the first on, were appended in that time.
+    doubtful: usize,
+    has_branches: bool,
     has_task: bool,
     /// Whether somebody waits until all is stored.
     is_flushing: bool,
@@ -66,6 +82,19 @@ impl LogState {
             (None, Some(NewEntry::Gap(dropped))) => *dropped = dropped.saturating_add(1),
             (None, _) => self.unsent.push(NewEntry::Gap(1)),
         }
+
+        if self.may_repeat {
+            self.doubtful = self.unsent.len();
+        }
+    }
+
+    fn leave_out_unsent(&mut self) {
+        self.left_out_bytes += std::mem::take(&mut self.unsent_bytes);
+        if self.left_out.len() < UNSENT_ENTRIES_MAX && self.left_out_bytes <= UNSENT_BYTES_MAX {
+            self.left_out.append(&mut self.unsent);
+        }
+        self.unsent.clear();
+        self.doubtful = 0;
     }
 
     /// Puts a gap in the place of a chunk that could not be stored. A lone gap is given up.
@@ -82,10 +111,36 @@ impl LogState {
     }
 }
 
+/// Some entries that are stored together.
+struct Chunk {
+    number: i32,
+    entries: Vec<NewEntry>,
+    /// How many of them, from the first on, a branch may have repeated.
+    doubtful: usize,
+}
+
+/// How often each entry is in the stored log, and has not been repeated by this run yet.
+#[derive(Default)]
+struct EarlierEntries(HashMap<(Option<LogLevel>, Value), usize>);
+
+impl EarlierEntries {
+    /// Returns whether an entry repeats a stored one, which it then uses up.
+    fn take(&mut self, entry: &NewEntry) -> bool {
+        let NewEntry::Value { level, json } = entry else { return false };
+        let value = serde_json::from_str(json).unwrap_or_default();
+
+        let count = self.0.get_mut(&(*level, value)).filter(|count| **count > 0);
+        count.map(|count| *count -= 1).is_some()
+    }
+}
+
 impl RunLog {
     pub(super) fn new(has_steps: bool) -> Self {
+        let state =
+            LogState { is_repeating: has_steps, may_repeat: has_steps, ..LogState::default() };
         Self {
-            state: Mutex::new(LogState { is_repeating: has_steps, ..LogState::default() }),
+            state: Mutex::new(state),
+            earlier: tokio::sync::Mutex::default(),
             hurry: Notify::new(),
             idle: Notify::new(),
             runtime: Handle::current(),
@@ -94,13 +149,19 @@ impl RunLog {
 
     /// Notes that the handler has come to a step. What it has logged on its way to a stored one is
     /// a repetition.
-    pub(super) fn note_step(&self, has_caught_up: bool) {
+    pub(super) fn note_step(&self, has_caught_up: bool, has_branches: bool) {
         let mut state = self.state();
+        state.has_branches |= has_branches;
         if state.is_repeating {
-            state.unsent.clear();
-            state.unsent_bytes = 0;
+            state.leave_out_unsent();
             state.is_repeating = !has_caught_up;
         }
+    }
+
+    /// Notes that a step or a check is about to run. After one that `is_new`, nothing is repeated.
+    pub(super) fn note_work(&self, is_new: bool) {
+        self.note_step(true, false);
+        self.state().may_repeat &= !is_new;
     }
 
     /// Waits a limited time until the entries so far are stored, so that whoever sees the job's end
@@ -120,8 +181,8 @@ impl RunLog {
         drop(Box::pin(tokio::time::timeout(FLUSH_WITHIN, idle)).await);
     }
 
-    /// Takes the unsent entries with the number of their chunk. Without any, the task must end.
-    fn next_chunk(&self) -> Option<(i32, Vec<NewEntry>)> {
+    /// Takes the unsent entries. Without any, the task must end.
+    fn next_chunk(&self) -> Option<Chunk> {
         let mut state = self.state();
         if state.unsent.is_empty() {
             state.has_task = false;
@@ -132,7 +193,12 @@ impl RunLog {
 
         state.unsent_bytes = 0;
         state.last_chunk = state.last_chunk.wrapping_add(1);
-        Some((state.last_chunk, std::mem::take(&mut state.unsent)))
+        let doubtful = std::mem::take(&mut state.doubtful);
+        Some(Chunk {
+            number: state.last_chunk,
+            entries: std::mem::take(&mut state.unsent),
+            doubtful: if state.has_branches { doubtful } else { 0 },
+        })
     }
 
     fn state(&self) -> MutexGuard<'_, LogState> {
@@ -176,13 +242,51 @@ impl Checkpoints {
     }
 
     async fn store_log(self: Arc<Self>, lease: JobLease) {
-        while let Some((chunk, entries)) = self.log.next_chunk() {
-            let has_room = self.store_chunk(lease, chunk, &entries).await;
+        while let Some(mut chunk) = self.log.next_chunk() {
+            if chunk.doubtful > 0 {
+                self.remove_repeats(lease, &mut chunk).await;
+            }
+            let has_room = chunk.entries.is_empty()
+                || self.store_chunk(lease, chunk.number, &chunk.entries).await;
 
             let is_flushing = self.log.state().is_flushing;
             if !is_flushing {
                 let pause = if has_room { PACE } else { PACE_WHEN_FULL };
                 drop(tokio::time::timeout(pause, self.log.hurry.notified()).await);
+            }
+        }
+    }
+
+    async fn remove_repeats(&self, lease: JobLease, chunk: &mut Chunk) {
+        let mut earlier = self.log.earlier.lock().await;
+        let earlier = match &mut *earlier {
+            Some(earlier) => earlier,
+            unread => unread.insert(self.earlier_entries(lease).await),
+        };
+
+        let left_out = std::mem::take(&mut self.log.state().left_out);
+        for entry in &left_out {
+            earlier.take(entry);
+        }
+
+        let certain = chunk.entries.split_off(chunk.doubtful.min(chunk.entries.len()));
+        chunk.entries.retain(|entry| !earlier.take(entry));
+        chunk.entries.extend(certain);
+    }
+
+    /// Reads the stored log. After an error, some entries are rather stored twice than lost.
+    async fn earlier_entries(&self, lease: JobLease) -> EarlierEntries {
+        let mut earlier = EarlierEntries::default();
+        let mut after = 0;
+
+        loop {
+            let page = self.store.read_log(lease.job_id, after).await.unwrap_or_default();
+            let Some(last) = page.last() else { return earlier };
+            after = last.number;
+
+            for entry in page.iter().filter(|entry| entry.dropped == 0) {
+                *earlier.0.entry((entry.level, entry.value().unwrap_or_default())).or_default() +=
+                    1;
             }
         }
     }

@@ -1,15 +1,22 @@
 //! Decides races.
 //!
-//! The branch wins whose last call ended first. Code between calls counts as taking no time, so the
-//! decision waits for a branch that is in such code and may be ahead. A branch that fails wins too,
+//! The branch wins whose last call ended first. A wait ends with its event or its deadline, and not
+//! when an engine notices, so the decision first looks at the waits of the other branches. Code
+//! between calls counts as taking no time, so it also waits for a branch that is in such code and
+//! may be ahead.
+//!
+//! A branch that fails wins too,
 //! but that is stored only if its last call has failed for good: any other error may not recur.
+
+use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use time::OffsetDateTime;
 
 use super::Branch;
-use super::calls::{Call, Calls, Kind, Stage};
-use super::rank::Rank;
+use super::calls::{Call, Calls, Kind, Review, Stage};
+use super::rank::End;
 use super::runners::{Arrival, LastCall, Race, Runner};
 
 /// The stored result of a race.
@@ -30,18 +37,20 @@ impl RaceResult {
 
 pub(super) struct Decision {
     pub(super) winner: Branch,
-    pub(super) rank: Rank,
+    pub(super) end: End,
     pub(super) is_final: bool,
     pub(super) has_failed: bool,
 }
 
 impl Calls {
     pub(super) fn begin_race(&mut self, race: &str, branches: Vec<String>) {
+        let outer = self.get(race).and_then(|call| call.branch.clone());
+        let reached = outer.as_ref().and_then(|outer| self.runner(outer)?.reached);
         let runner = |name| {
             let branch = Branch { race: race.to_owned(), name };
-            Runner { branch, last: None, arrival: None }
+            Runner { branch, last: None, reached, has_called: false, arrival: None }
         };
-        let outer = self.get(race).and_then(|call| call.branch.clone());
+
         let runners = branches.into_iter().map(runner).collect();
         self.races.insert(race.to_owned(), Race { outer, runners, is_over: false, winner: None });
     }
@@ -57,23 +66,26 @@ impl Calls {
     pub(super) fn note_call_in(&mut self, branch: &Branch) {
         if let Some(runner) = self.runner(branch) {
             runner.last = None;
+            runner.has_called = true;
         }
     }
 
-    pub(super) fn note_return_in(&mut self, branch: &Branch, last: LastCall) {
+    /// A call that ended before an earlier one of its branch has kept that branch no longer.
+    pub(super) fn note_return_in(&mut self, branch: &Branch, last: LastCall, end: Option<End>) {
         if let Some(runner) = self.runner(branch) {
             runner.last = Some(last);
+            runner.reached = runner.reached.into_iter().chain(end).max_by_key(|end| end.at);
         }
     }
 
     pub(super) fn note_arrival(&mut self, branch: &Branch, has_failed: bool) {
-        let now = Rank::New(self.tick());
+        let now = End { at: self.clock.now(), is_of_wait: false };
         let Some(runner) = self.runner(branch) else { return };
 
         let last = runner.last.as_ref();
         let is_final = !has_failed || last.is_some_and(|last| last.has_failed);
-        let rank = last.map_or(now, |last| last.rank);
-        runner.arrival = Some(Arrival { rank, has_failed, is_final });
+        let end = last.and(runner.reached).unwrap_or(now);
+        runner.arrival = Some(Arrival { end, has_failed, is_final });
     }
 
     pub(super) fn is_lost(&self, branch: Option<&Branch>) -> bool {
@@ -102,7 +114,7 @@ impl Calls {
     /// Whether a branch between two calls is still repeating what an earlier run did, and so may be
     /// about to end its race.
     pub(super) fn has_replaying_branch(&self) -> bool {
-        self.busy_runners().any(|runner| self.is_ahead(runner, Rank::New(0)))
+        self.busy_runners().any(|runner| self.is_ahead(runner, self.clock.began_at))
             || self.open.iter().any(|call| self.is_replaying_parts(call) && self.is_racing(call))
     }
 
@@ -119,10 +131,48 @@ impl Calls {
 
         self.open.iter().rev().filter(awaited).find_map(|call| {
             let (winner, arrival) = self.races.get(&call.name)?.first()?;
-            let Arrival { rank, has_failed, is_final } = arrival;
-            let is_certain = !self.may_be_ahead(winner, rank);
-            is_certain.then(|| Decision { winner: winner.clone(), rank, is_final, has_failed })
+            let Arrival { end, has_failed, is_final } = arrival;
+            let is_certain = !self.may_be_ahead(winner, end);
+            is_certain.then(|| Decision { winner: winner.clone(), end, is_final, has_failed })
         })
+    }
+
+    /// Returns an open wait of another branch that may have ended before the winner did.
+    pub(super) fn rival_to_review(&self, Decision { winner, end, .. }: &Decision) -> Option<&Call> {
+        self.open.iter().filter(|call| self.is_rival(call.branch.as_ref(), winner)).find(|call| {
+            let Stage::Lasting { until, review: Review::At(_) } = call.stage else { return false };
+            let may_have_ended = call.kind != Kind::Sleep || until <= Instant::now();
+            may_have_ended && self.lasted_until.get(&call.name).is_none_or(|until| *until < end.at)
+        })
+    }
+
+    /// Returns a wait that another branch has not begun, and whose event may be older than the end
+    /// of the winner's wait.
+    pub(super) fn rival_to_begin(&self, Decision { winner, end, .. }: &Decision) -> Option<&Call> {
+        let is_behind = |call: &&Call| {
+            let runners = self.races.values().flat_map(|race| &race.runners);
+            let mut own = runners.filter(|runner| Some(&runner.branch) == call.branch.as_ref());
+            own.all(|runner| runner.reached.is_none_or(|reached| reached.at < end.at))
+        };
+        let is_asked = |call: &&Call| {
+            call.kind == Kind::Event
+                && matches!(call.stage, Stage::Asked(_))
+                && !self.is_blocked(call)
+        };
+
+        let rivals = self.open.iter().filter(|call| self.is_rival(call.branch.as_ref(), winner));
+        rivals.filter(is_asked).find(is_behind).filter(|_| end.is_of_wait)
+    }
+
+    /// Whether another branch has yet to make its first call, which may be such a wait.
+    pub(super) fn has_silent_rival(&self, Decision { winner, end, .. }: &Decision) -> bool {
+        let mut runners = self.races.values().flat_map(|race| &race.runners);
+        end.is_of_wait
+            && runners.any(|runner| {
+                !runner.has_called
+                    && runner.arrival.is_none()
+                    && self.is_rival(Some(&runner.branch), winner)
+            })
     }
 
     /// Names the calls at which the other branches of a race stand.
@@ -159,14 +209,17 @@ impl Calls {
         }
     }
 
-    /// Whether a branch may still turn out to have ended before `winner`, which has this rank.
-    fn may_be_ahead(&self, winner: &Branch, rank: Rank) -> bool {
+    /// Whether a branch may still turn out to have ended before `winner`, which has this `end`.
+    fn may_be_ahead(&self, winner: &Branch, end: End) -> bool {
         let has_busy_rival = self.busy_runners().any(|runner| {
-            self.is_rival(Some(&runner.branch), winner) && self.is_ahead(runner, rank)
+            self.is_rival(Some(&runner.branch), winner) && self.is_ahead(runner, end.at)
         });
 
         let may_have_ended = |call: &Call| match call.kind {
-            Kind::Condition => self.is_working(call) && matches!(rank, Rank::Overdue(_)),
+            Kind::Condition => {
+                let changed_at = self.resumed.get(&call.name).and_then(|wait| wait.changed_at);
+                self.is_working(call) && end.is_of_wait && changed_at.is_some_and(|at| at < end.at)
+            }
             Kind::Children => self.is_replaying_parts(call),
             Kind::Race => matches!(call.stage, Stage::Asked(_)) && self.is_catching_up(),
             _ => false,
@@ -176,8 +229,11 @@ impl Calls {
         has_busy_rival || self.open.iter().filter(is_rival).any(may_have_ended)
     }
 
-    fn is_ahead(&self, runner: &Runner, rank: Rank) -> bool {
-        runner.last.as_ref().map_or_else(|| self.is_catching_up(), |last| last.rank < rank)
+    fn is_ahead(&self, runner: &Runner, time: OffsetDateTime) -> bool {
+        match runner.last {
+            Some(_) => runner.reached.is_none_or(|reached| reached.at < time),
+            None => self.is_catching_up(),
+        }
     }
 
     fn busy_runners(&self) -> impl Iterator<Item = &Runner> {

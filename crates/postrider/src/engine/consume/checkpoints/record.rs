@@ -10,7 +10,7 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use crate::model::children::NewChildren;
+use crate::model::children::{DIGEST_BYTES, NewChildren};
 use crate::model::difference::{
     Difference, DifferenceKind, DifferenceState, Outline, RecordChanges,
 };
@@ -240,6 +240,11 @@ impl Record {
 
     pub(super) fn knows_children_of(&self, name: &str) -> bool {
         self.digests.contains_key(name)
+    }
+
+    /// Returns how many children a step has started. Version 0.2.0 has not noted that.
+    pub(super) fn children_started_by(&self, name: &str) -> usize {
+        self.digests.get(name).map_or(1, |digests| digests.len() / DIGEST_BYTES)
     }
 
     /// Whether a step has started other children than it asks for, or these in another order.

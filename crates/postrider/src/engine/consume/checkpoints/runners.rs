@@ -1,7 +1,7 @@
 //! How far the branches of a race have got.
 
 use super::Branch;
-use super::rank::Rank;
+use super::rank::End;
 
 /// A race whose branches have begun in this run.
 pub(super) struct Race {
@@ -18,18 +18,20 @@ pub(super) struct Runner {
     pub(super) branch: Branch,
     /// Its latest call, if that has returned.
     pub(super) last: Option<LastCall>,
+    /// The latest end among its calls.
+    pub(super) reached: Option<End>,
+    pub(super) has_called: bool,
     pub(super) arrival: Option<Arrival>,
 }
 
 pub(super) struct LastCall {
     pub(super) name: String,
-    pub(super) rank: Rank,
     pub(super) has_failed: bool,
 }
 
 #[derive(Clone, Copy)]
 pub(super) struct Arrival {
-    pub(super) rank: Rank,
+    pub(super) end: End,
     pub(super) has_failed: bool,
     /// Whether every later run would end the branch in the same way.
     pub(super) is_final: bool,
@@ -39,6 +41,6 @@ impl Race {
     /// Returns the branch that has ended first so far.
     pub(super) fn first(&self) -> Option<(&Branch, Arrival)> {
         let arrived = self.runners.iter().filter_map(|it| Some((&it.branch, it.arrival?)));
-        arrived.min_by_key(|(_, arrival)| arrival.rank)
+        arrived.min_by_key(|(_, arrival)| arrival.end.at)
     }
 }

@@ -16,14 +16,15 @@ use std::time::Instant;
 
 use super::calls::{Call, Calls, Kind, Review, Stage};
 use super::races::Decision;
-use super::rank::Rank;
+use super::rank::{End, Rank};
 use super::{Host, Work};
 
 /// What the judge does next.
 pub(super) enum Turn {
     Return(String),
     Begin(String),
-    Review(String),
+    /// Looks at an open wait again, perhaps because a rival has this end.
+    Review(String, Option<End>),
     Decide(Decision),
     Suspend,
     /// The handler has had its time to ask for the stored steps.
@@ -48,6 +49,7 @@ enum Calm {
 
 pub(super) struct Turns {
     host: Host,
+    is_rehearsal: bool,
     calm: Calm,
     /// What the answer to the open probe will show.
     probe: Option<Calm>,
@@ -56,8 +58,8 @@ pub(super) struct Turns {
 }
 
 impl Turns {
-    pub(super) fn new(host: Host) -> Self {
-        Self { host, calm: Calm::Unknown, probe: None, has_returned: false }
+    pub(super) fn new(host: Host, is_rehearsal: bool) -> Self {
+        Self { host, is_rehearsal, calm: Calm::Unknown, probe: None, has_returned: false }
     }
 
     /// Whether the handler orders its own calls.
@@ -78,8 +80,10 @@ impl Turns {
             return if is_paced { Some(turn) } else { self.after_results(is_early, turn) };
         }
 
-        if let Some(turn) = calls.urgent_wait().or_else(|| calls.decision().map(Turn::Decide)) {
+        if let Some(turn) = calls.urgent_wait() {
             return Some(turn);
+        } else if let Some(decision) = calls.decision() {
+            return self.towards(decision, calls);
         }
 
         let is_unsettled = calls.has_replaying_branch();
@@ -99,7 +103,7 @@ impl Turns {
 
             if let Some(deadline) = self.catching_up_until(calls) {
                 if deadline <= Instant::now() {
-                    return self.after(Calm::AfterAll, Turn::Differ);
+                    return self.after(Calm::AfterAll, self.last_resort(calls));
                 }
             } else if calls.open.iter().any(Call::is_waiting) {
                 return self.after(Calm::AfterAll, Turn::Suspend);
@@ -109,7 +113,30 @@ impl Turns {
         }
 
         let (call, at) = calls.next_review()?;
-        (at <= Instant::now()).then(|| Turn::Review(call.name.clone()))
+        (at <= Instant::now()).then(|| Turn::Review(call.name.clone(), None))
+    }
+
+    /// Returns the turn of a run that does not catch up. The code may have moved a stored wait
+    /// forward, and ask for the rest behind it. A rehearsal has a run of its own for that.
+    fn last_resort(&self, calls: &Calls) -> Turn {
+        let is_moved_wait = |call: &&Call| {
+            !self.is_rehearsal && calls.is_blocked(call) && calls.resumed.contains_key(&call.name)
+        };
+        let moved = calls.open.iter().find(is_moved_wait);
+        moved.map_or(Turn::Differ, |call| Turn::Begin(call.name.clone()))
+    }
+
+    /// Returns the turn of a decision, or of what may yet overturn it.
+    fn towards(&self, decision: Decision, calls: &Calls) -> Option<Turn> {
+        if let Some(call) = calls.rival_to_begin(&decision) {
+            Some(Turn::Begin(call.name.clone()))
+        } else if let Some(call) = calls.rival_to_review(&decision) {
+            Some(Turn::Review(call.name.clone(), Some(decision.end)))
+        } else if calls.has_silent_rival(&decision) {
+            self.after(Calm::AfterAll, Turn::Decide(decision))
+        } else {
+            Some(Turn::Decide(decision))
+        }
     }
 
     /// Returns when the next turn comes without a request, unless a probe must be answered first.
@@ -216,7 +243,9 @@ impl Calls {
     /// Returns the turn of a wait in a race that may have ended already.
     fn urgent_wait(&self) -> Option<Turn> {
         self.open.iter().find_map(|call| match &call.stage {
-            Stage::Lasting { review: Review::Now, .. } => Some(Turn::Review(call.name.clone())),
+            Stage::Lasting { review: Review::Now, .. } => {
+                Some(Turn::Review(call.name.clone(), None))
+            }
             Stage::Asked(_) if self.resumed.contains_key(&call.name) && self.is_racing(call) => {
                 Some(Turn::Begin(call.name.clone()))
             }

@@ -33,6 +33,8 @@ pub(crate) enum ToWorker<'a> {
         is_last_attempt: bool,
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         can_renew: bool,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        read_only: bool,
         #[serde(flatten)]
         steps: Option<StepFields>,
         idempotency_key: Uuid,
@@ -55,6 +57,8 @@ pub(crate) enum ToWorker<'a> {
         is_last_attempt: bool,
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         can_renew: bool,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        read_only: bool,
         #[serde(flatten)]
         steps: Option<StepFields>,
         idempotency_key: Uuid,
@@ -69,6 +73,8 @@ pub(crate) enum ToWorker<'a> {
         #[serde(flatten)]
         fleet: Option<InFleet<'a>>,
         token: String,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        read_only: bool,
         subscription: &'a str,
         deliveries: Vec<Self>,
     },
@@ -187,7 +193,8 @@ impl<'a> ToWorker<'a> {
         let token = first.lease.token.to_string();
         let fleet = origin.map(|database| InFleet { job_id: id.number, database });
         let deliveries = all.iter().map(|job| Self::single(job, origin, None)).collect();
-        Self::Batch { id, fleet, token, subscription: &first.subscription, deliveries }
+        let read_only = first.is_read_only();
+        Self::Batch { id, fleet, token, read_only, subscription: &first.subscription, deliveries }
     }
 
     pub(super) fn single(
@@ -209,6 +216,7 @@ impl<'a> ToWorker<'a> {
                 attempt,
                 is_last_attempt: job.is_last_attempt,
                 can_renew,
+                read_only: job.is_read_only(),
                 steps,
                 idempotency_key: job.idempotency_key(),
                 kind: &job.subscription,
@@ -226,6 +234,7 @@ impl<'a> ToWorker<'a> {
                 attempt,
                 is_last_attempt: job.is_last_attempt,
                 can_renew,
+                read_only: job.is_read_only(),
                 steps,
                 idempotency_key: job.idempotency_key(),
                 subscription: &job.subscription,

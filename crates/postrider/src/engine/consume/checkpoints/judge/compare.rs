@@ -1,12 +1,11 @@
 //! What the judge does about the [record](super::super::record): it applies the renames and drops
 //! of the code, checks the commits of steps, and acts on a difference.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use super::super::calls::{Call, Review, Stage};
 use super::super::halt::about;
 use super::super::rules::is_name;
-use super::super::{StepChange, StepHalt, Suspension, Work};
+use super::super::{StepChange, StepHalt};
 use super::{Caller, Judge};
 use crate::model::children::NewChildren;
 use crate::model::difference::{Difference, DifferenceKind};
@@ -17,8 +16,6 @@ const COMMIT_LOOKS: u32 = 40;
 const COMMIT_LOOK_EVERY: Duration = Duration::from_millis(50);
 /// The most renames and drops of a run.
 const CHANGES_MAX: usize = 10_000;
-/// How long a wait lasts in a rehearsal: longer than any run.
-const REHEARSED_WAIT: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 impl<C: Caller> Judge<'_, C> {
     /// Applies what the code says about a step, as soon as the steps are loaded.
@@ -30,7 +27,12 @@ impl<C: Caller> Judge<'_, C> {
             }
             // Names without a limit could fill the memory.
             _ if self.calls.former_names.len() + self.calls.dropped_names.len() > CHANGES_MAX => {}
-            StepChange::Drop { name } => self.calls.drop_step(&name),
+            StepChange::Drop { name } => {
+                if let Some(trial) = &self.run.trial {
+                    trial.note_drop(self.calls.record.stored_name(&name));
+                }
+                self.calls.drop_step(&name);
+            }
             StepChange::Rename { former, name } if is_name(&name) && former != name => {
                 self.calls.rename(&former, &name);
             }
@@ -230,22 +232,5 @@ impl<C: Caller> Judge<'_, C> {
             drop(self.keep_record().await);
         }
         Ok(())
-    }
-
-    /// Ends a rehearsal where real work would begin.
-    pub(super) fn rehearse(&self, call: &Call, work: &Work) -> Option<Result<Stage, StepHalt>> {
-        if !self.run.is_rehearsal || matches!(work, Work::Race(_) | Work::ChildrenInParts) {
-            return None;
-        }
-
-        if self.calls.record.has_caught_up() {
-            self.suspend(None);
-        } else if self.calls.resumed.contains_key(&call.name) && self.calls.is_racing(call) {
-            let until = Instant::now() + REHEARSED_WAIT;
-            return Some(Ok(Stage::Lasting { until, review: Review::Never }));
-        } else {
-            self.run.suspension.get_or_init(|| Suspension::Unrehearsable(call.name.clone()));
-        }
-        Some(Err(StepHalt::Suspended))
     }
 }

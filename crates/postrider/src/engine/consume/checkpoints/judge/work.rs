@@ -3,11 +3,12 @@
 use std::time::{Duration, Instant};
 
 use serde_json::value::RawValue;
+use time::OffsetDateTime;
 
-use super::super::calls::{Call, Kind, Review, Stage, Stored};
+use super::super::calls::{Call, Kind, Review, Stage};
 use super::super::failures::Counted;
 use super::super::races::{Decision, RaceResult};
-use super::super::rank::Rank;
+use super::super::rank::End;
 use super::super::{STEPS_MAX, StepError, StepHalt, Work};
 use super::{Caller, Judge};
 use crate::model::children::ChildCounts;
@@ -70,12 +71,12 @@ impl<C: Caller> Judge<'_, C> {
                 return self.begin_condition(name, &wait).await.map(|()| running(false));
             }
             Work::Wait(wait) if wait.is_sleep() && self.is_racing_sleep(name) => {
-                return self.review(name).await;
+                return self.review(name, None).await;
             }
             Work::Wait(wait) => store.begin_wait(lease, name, &wait, false).await,
             Work::Children(children) => store.await_children(lease, name, &children).await,
         };
-        Ok(self.after_wait(name, waited.map_err(|error| StepHalt::of(name, &error))?))
+        self.after_wait(name, waited.map_err(|error| StepHalt::of(name, &error))?).await
     }
 
     /// Returns when a failed step is due, if something beside it has woken the job before that.
@@ -141,6 +142,11 @@ impl<C: Caller> Judge<'_, C> {
     /// Opens the wait for a condition. The handler must check that only afterwards, or it could
     /// miss a change.
     async fn begin_condition(&mut self, name: &str, wait: &Wait) -> Result<(), StepHalt> {
+        if self.calls.resumed.contains_key(name) {
+            let changed_at = self.end_in_race(name).await?;
+            self.calls.resumed.entry(name.to_owned()).and_modify(|it| it.changed_at = changed_at);
+        }
+
         let waited = self.run.store.begin_wait(self.run.lease()?, name, wait, true).await;
         if let Waited::Lasts(remaining) = waited.map_err(|error| StepHalt::of(name, &error))? {
             self.run.open.set_deadline(name, remaining);
@@ -161,11 +167,15 @@ impl<C: Caller> Judge<'_, C> {
         }
     }
 
-    pub(super) async fn review(&mut self, name: &str) -> Next {
+    /// Looks at an open wait again. If a rival's wait has ended, an earlier event is waited for.
+    pub(super) async fn review(&mut self, name: &str, rival_end: Option<End>) -> Next {
+        self.calls.lasted_until.extend(rival_end.map(|end| (name.to_owned(), end.at)));
+        let rival_at = rival_end.filter(|end| end.is_of_wait).map(|end| end.at);
+
         for _ in 0..LATE_REVIEWS {
-            match self.run.store.review_wait(self.run.lease()?, name).await {
+            match self.run.store.review_wait(self.run.lease()?, name, rival_at).await {
                 Ok(Waited::Lasts(Duration::ZERO)) => tokio::time::sleep(LATE_REVIEW_EVERY).await,
-                Ok(waited) => return Ok(self.after_wait(name, waited)),
+                Ok(waited) => return self.after_wait(name, waited).await,
                 Err(error) => return Err(StepHalt::of(name, &error)),
             }
         }
@@ -195,7 +205,7 @@ impl<C: Caller> Judge<'_, C> {
         }
     }
 
-    fn after_wait(&mut self, name: &str, waited: Waited) -> Stage {
+    async fn after_wait(&mut self, name: &str, waited: Waited) -> Next {
         let call = self.calls.get(name);
         let result = match waited {
             Waited::Over(result) => result,
@@ -203,15 +213,25 @@ impl<C: Caller> Judge<'_, C> {
                 let until = self.lasts(name, delay);
                 let is_racing = call.is_some_and(|call| self.calls.is_racing(call));
                 let review = if is_racing { Review::next(until) } else { Review::Never };
-                return Stage::Lasting { until, review };
+                return Ok(Stage::Lasting { until, review });
             }
         };
 
         let has_failed = call.is_some_and(|call| call.kind == Kind::Children)
             && serde_json::from_str(result.get()).is_ok_and(|all: ChildCounts| all.failed > 0);
-        let is_deadline = result.get() == "null";
         self.run.open.finish(name);
-        self.keep(name, Ok(result), has_failed, is_deadline)
+        let ended_at = self.end_in_race(name).await?;
+        Ok(self.keep(name, Ok(result), has_failed, ended_at))
+    }
+
+    /// Asks when a wait has ended, if a race depends on that.
+    async fn end_in_race(&mut self, name: &str) -> Result<Option<OffsetDateTime>, StepHalt> {
+        if !self.calls.get(name).is_some_and(|call| self.calls.is_racing(call)) {
+            return Ok(None);
+        }
+
+        let ended_at = self.run.store.wait_ended_at(self.run.lease()?, name).await;
+        ended_at.map(Some).map_err(|error| self.run.unstored(name, &error))
     }
 
     /// Stores the result of a step, even if another has suspended the job or won its race.
@@ -236,7 +256,14 @@ impl<C: Caller> Judge<'_, C> {
 
         self.cancellation.note(saved.is_job_cancelled);
         self.run.open.finish(name);
-        Ok(self.keep(name, Ok(result), false, is_deadline))
+
+        let is_condition = self.calls.get(name).is_some_and(|call| call.kind == Kind::Condition);
+        let ended_at = if is_deadline {
+            self.end_in_race(name).await?
+        } else {
+            self.calls.resumed.get(name).filter(|_| is_condition).and_then(|wait| wait.changed_at)
+        };
+        Ok(self.keep(name, Ok(result), false, ended_at))
     }
 
     /// A step with attempts left ends the run, unless another branch may still win its race.
@@ -251,7 +278,7 @@ impl<C: Caller> Judge<'_, C> {
         self.cancellation.outdate();
         match self.run.count_failure(name, failure).await? {
             Counted::Final(_) if self.run.is_suspended() => Err(StepHalt::Suspended),
-            Counted::Final(failure) => Ok(self.keep(name, Err(failure), true, false)),
+            Counted::Final(failure) => Ok(self.keep(name, Err(failure), true, None)),
             Counted::Again { error, delay } if is_racing => {
                 Ok(Stage::Retrying { error, until: Instant::now() + delay })
             }
@@ -264,7 +291,7 @@ impl<C: Caller> Judge<'_, C> {
 
     /// Stores the winner of a race, and ends the waits of its losers.
     pub(super) async fn decide(&mut self, decision: &Decision) -> Next {
-        let Decision { winner, rank, has_failed, .. } = decision;
+        let Decision { winner, end, has_failed, .. } = decision;
         let name = &winner.race;
         let result = RaceResult::write(&winner.name);
 
@@ -280,50 +307,30 @@ impl<C: Caller> Judge<'_, C> {
 
         self.end_race(name, Some(winner.name.clone()));
         self.run.open.finish(name);
-        self.keep(name, Ok(result), *has_failed, false);
 
         // To a race around it, this one has ended when its winner did.
-        Ok(Stage::Finished(*rank))
+        Ok(self.keep(name, Ok(result), *has_failed, Some(end.at)))
     }
 
-    /// Keeps a result that this run has stored.
+    /// Keeps a result that this run has stored. `ended_at` is given for a wait in a race.
     fn keep(
         &mut self,
         name: &str,
         result: StepResult,
         has_failed: bool,
-        is_deadline: bool,
+        ended_at: Option<OffsetDateTime>,
     ) -> Stage {
         self.run.open.note_stored();
 
-        let rank = self.rank_of(name, is_deadline);
-        if is_deadline {
-            // An event may have come since its wait was last looked at.
+        if ended_at.is_some() {
+            // Before its branch goes on, the event of another wait may turn out to be older.
             for call in self.calls.open.iter_mut().filter(|call| call.kind != Kind::Sleep) {
                 if let Stage::Lasting { review: review @ Review::At(_), .. } = &mut call.stage {
                     *review = Review::Now;
                 }
             }
         }
-
-        let is_unhandled = has_failed;
-        let stored = Stored { result, rank, has_failed, is_unhandled, is_returned: false };
-        self.calls.results.insert(name.to_owned(), stored);
-        Stage::Finished(rank)
-    }
-
-    fn rank_of(&mut self, name: &str, is_deadline: bool) -> Rank {
-        let now = self.calls.tick();
-        let stage = self.calls.get(name).filter(|call| call.kind != Kind::Step).map(|it| &it.stage);
-
-        match (stage, self.calls.resumed.get(name)) {
-            (Some(Stage::Lasting { review: Review::Now, .. }), _) if !is_deadline => {
-                Rank::Found(now)
-            }
-            (None | Some(Stage::Lasting { .. }), _) | (_, None) => Rank::New(now),
-            (_, Some(wait)) if is_deadline => Rank::Overdue(wait.place),
-            (_, Some(_)) => Rank::Found(now),
-        }
+        Stage::Finished(self.calls.keep(name, result, has_failed, ended_at))
     }
 
     /// Returns a JSON array with the results of some children of a finished step.
@@ -332,6 +339,10 @@ impl<C: Caller> Judge<'_, C> {
         name: &str,
         from: usize,
     ) -> Result<Box<RawValue>, StepHalt> {
+        if let Some(page) = self.made_up_outputs(name, from) {
+            return Ok(page);
+        }
+
         let stored_name = self.calls.record.stored_name(name);
         let places = self.calls.record.places_of(name);
         let results = self.run.store.children_results(self.run.lease()?, stored_name, from, places);

@@ -1,0 +1,346 @@
+-- Compares the rows of a timer's table with their jobs: the snapshot mends what differs, and the
+-- doctor reports it.
+--
+-- A row's `unique_key` remembers the time for which it last got a job, until 31 days after that
+-- time has passed. A row that has another time is owed a job, except where `watch_snapshot` says
+-- otherwise:
+--
+--   since            earlier times had passed before the timer followed them
+--   forgotten_from,  the times in this range may have had runs that no key remembers. It reaches at
+--   forgotten_until  least to those that passed 30 days ago.
+--   memory_form      what the keys depended on when a snapshot last finished. While that differs or is
+--                    missing, every time that has fallen due counts as forgotten.
+--
+-- So in doubt a run is left out, and never repeated.
+
+-- Returns what a row's key and remembered time depend on, besides the row. A value has the same
+-- text in each of the `plain` types.
+create or replace function {schema}.timer_memory_form(w {schema}.watch, relation regclass)
+  returns jsonb language sql stable as $$
+  select jsonb_build_object(
+    'kind', ({schema}.timer_kind({schema}.timer_kind_name(w))).id,
+    'time_zone', w.timer -> 'time_zone',
+    'is_local', ({schema}.watch_type(relation, {schema}.watch_names(w, relation) ->> w.columns[1])).id
+      <> 'timestamptz'::regtype,
+    'key', array(
+      select case when t.id = any('{int2,int4,int8,text,varchar,uuid}'::regtype[]) then 'plain'
+        else format_type(t.id, null) end
+      from unnest({schema}.watch_key(relation)) with ordinality k(name, place)
+      cross join lateral {schema}.watch_type(relation, k.name) t order by k.place))
+$$;
+
+-- Returns whether other columns have become the primary key since a timer's triggers were made.
+create or replace function {schema}.timer_has_other_key(w {schema}.watch, relation regclass)
+  returns boolean language sql stable as $$
+  select not {schema}.watch_key(relation)
+    <@ array(select n.value from jsonb_each_text({schema}.watch_names(w, relation)) n)
+$$;
+
+-- Returns a timer's row of `watch_snapshot`, with the bounds that hold at this moment. Its form
+-- `is_converted` if the time column has gained or lost its time zone since.
+create or replace function {schema}.timer_bounds(
+  w {schema}.watch, relation regclass, out bounds {schema}.watch_snapshot)
+  language plpgsql stable as $$
+declare
+  passed timestamptz := now() - {schema}.timer_lag(w);
+  form jsonb := {schema}.timer_memory_form(w, relation);
+begin
+  select * into bounds from {schema}.watch_snapshot s where s.watch_id = w.id;
+  bounds.since := greatest(coalesce(bounds.since, passed), now() - {schema}.timer_expiry(w));
+  bounds.forgotten_from := coalesce(bounds.forgotten_from, bounds.since);
+  bounds.forgotten_until := greatest(bounds.forgotten_until, passed - interval '30 days',
+    case when bounds.memory_form - 'is_local' is distinct from form - 'is_local'
+        or {schema}.timer_has_other_key(w, relation)
+      then now() - {schema}.timer_shift(w) end);
+  bounds.memory_form := bounds.memory_form
+    || jsonb_build_object('is_converted', bounds.memory_form -> 'is_local' <> form -> 'is_local');
+end
+$$;
+
+-- Returns when a tenant's work came from another database. That is `infinity` while it moves and
+-- after it has left, and `-infinity` if it has never moved.
+create or replace function {schema}.tenant_arrival(tenant text) returns timestamptz
+  language plpgsql stable as $$
+begin
+  return coalesce((
+    select coalesce(case when m.is_target then m.finished_at end, 'infinity')
+    from {schema}.tenant_move m where m.tenant_hash = sha256(convert_to(tenant_arrival.tenant, 'UTF8'))
+    order by m.started_at desc limit 1), '-infinity');
+end
+$$;
+
+-- Returns whether two times differ as one does that is read in two zones: by quarters of an hour.
+create or replace function {schema}.timer_is_zones_apart(remembered timestamptz, row_time timestamptz)
+  returns boolean language sql stable as $$
+  select case when {schema}.timer_is_near(remembered, row_time, '27 hours')
+    then (abs(extract(epoch from row_time - remembered)) + 1) % 900 < 2 else false end
+$$;
+
+-- Judges a row. The `verdict` is one of these:
+--
+--   served    its time has a job, or has had one
+--   missing   its time is owed a job
+--   outdated  its waiting job is for another time, and must move
+--   needless  its waiting job is for another time, and must go
+--   exempt    it needs no job, and has none
+create or replace function {schema}.timer_judge(
+  kind {schema}.subscription, w {schema}.watch, bounds {schema}.watch_snapshot, followed jsonb,
+  out verdict text, out newest_id bigint) language plpgsql stable as $$
+declare
+  row_time timestamptz := followed ->> 'time';
+  has_time boolean := {schema}.timer_due_at(followed, {schema}.timer_shift(w)) is not null;
+  arrival timestamptz := {schema}.tenant_arrival(followed ->> 'tenant');
+  identity jsonb := {schema}.timer_identity(followed);
+  -- A new type can round a time, and a new zone moves it by hours.
+  tolerance interval := case when bounds.memory_form -> 'time_zone' <> w.timer -> 'time_zone'
+    then '27 hours' else '1 second' end;
+  remembered timestamptz;
+  is_waiting boolean;
+begin
+  if arrival = 'infinity' then
+    verdict := 'exempt';
+    return;
+  end if;
+
+  -- The key of a tenant that has moved here is under its portable hash, until a write adopts it.
+  select u.job_id, u.timer_time into newest_id, remembered from {schema}.unique_key u
+    where u.hash = any(array[{schema}.unique_hash(to_jsonb(kind.id), identity),
+      case when arrival > '-infinity' then {schema}.unique_hash(
+        to_jsonb(coalesce(kind.former_names[1], kind.name)), identity) end])
+    order by u.enqueued_at desc limit 1;
+
+  if newest_id is not null then
+    select {schema}.unique_state(j.id, j.state) = 'pending' into is_waiting
+      from {schema}.job j where j.id = newest_id;
+    remembered := coalesce(remembered, {schema}.timer_time_of_job(newest_id, row_time));
+  end if;
+
+  verdict := case
+    when has_time and {schema}.timer_is_near(remembered, row_time, tolerance) then 'served'
+    -- PostgreSQL converts in the zone of the migration's session, which need not be the timer's.
+    when has_time and is_waiting is not true and bounds.memory_form -> 'is_converted' = 'true'
+      and {schema}.timer_is_zones_apart(remembered, row_time) then 'served'
+    when is_waiting then
+      case when has_time and row_time >= bounds.since then 'outdated' else 'needless' end
+    when has_time and row_time >= bounds.since and row_time >= arrival - {schema}.timer_shift(w)
+      and not (row_time >= bounds.forgotten_from and row_time < bounds.forgotten_until)
+      then 'missing'
+    else 'exempt' end;
+end
+$$;
+
+-- Returns the time of a job whose key has none, as when version 0.3.0 has set it. A job that the
+-- timer has cancelled has not served its time. An erased one is `assumed` to have the row's.
+create or replace function {schema}.timer_time_of_job(job_id bigint, assumed timestamptz)
+  returns timestamptz language plpgsql stable as $$
+begin
+  return coalesce(
+    (select (j.headers ->> 'postrider-timer')::timestamptz from {schema}.job j where j.id = job_id),
+    (select coalesce((h.headers ->> 'postrider-timer')::timestamptz, assumed)
+     from {schema}.job_history h
+     where h.id = job_id
+       and (h.state <> 'cancelled' or {reason_of(job => h)} not in ('obsolete', 'replaced'))
+     limit 1));
+end
+$$;
+
+-- Gives each row that a snapshot has locked the job that it should have.
+create or replace function {schema}.timer_cover_piece(
+  w {schema}.watch, relation regclass, piece jsonb[]) returns void language plpgsql as $$
+declare
+  kind {schema}.subscription := {schema}.timer_kind({schema}.timer_kind_name(w));
+  bounds {schema}.watch_snapshot := {schema}.timer_bounds(w, relation);
+  followed jsonb;
+  judged record;
+  due timestamptz;
+begin
+  foreach followed in array piece loop
+    judged := {schema}.timer_judge(kind, w, bounds, followed);
+    continue when judged.verdict = 'exempt';
+
+    -- A key that has moved here is adopted first.
+    perform {schema}.timer_job_ids(kind, followed) where judged.newest_id is not null;
+    due := {schema}.timer_due_at(followed, {schema}.timer_shift(w));
+
+    if judged.verdict = 'served' then
+      perform {schema}.timer_adjust(kind, followed, due, judged.newest_id);
+    elsif judged.verdict = 'needless' then
+      perform {schema}.timer_cancel(kind, followed, 'its row has changed');
+    elsif judged.verdict = 'missing'
+        or not {schema}.timer_move(kind.name collate "default", followed, due) then
+      perform {schema}.timer_replace(kind, followed, due, true, true);
+    end if;
+  end loop;
+end
+$$;
+
+-- Notes that a snapshot has looked at every row, so that all keys are of the present form.
+create or replace function {schema}.timer_note_covered(w {schema}.watch, relation regclass)
+  returns void language sql as $$
+  update {schema}.watch_snapshot s
+  set forgotten_from = least(b.forgotten_from, b.since), forgotten_until = b.forgotten_until,
+    memory_form = {schema}.timer_memory_form(w, relation)
+  from {schema}.timer_bounds(w, relation) b
+  where s.watch_id = w.id
+$$;
+
+-- Returns those of some jobs whose rows are gone. A job that has had an attempt keeps its arguments
+-- through a rename of the primary key, and then cannot be judged.
+create or replace function {schema}.timer_orphans(
+  w {schema}.watch, relation regclass, ids bigint[], out orphans bigint[])
+  language plpgsql stable as $$
+declare
+  labels text[] := ({schema}.watch_key_labels(relation, {schema}.watch_names(w, relation))).labels;
+  half integer := cardinality(ids) / 2;
+begin
+  execute format($query$
+    select array(
+      select j.id from %1$s.job j
+      where j.id = any($1) and %1$s.tenant_arrival(j.tenant) < 'infinity'
+        and (j.arguments ?& $2 or not exists (select from %1$s.job_attempt a where a.job_id = j.id))
+        and (select true from %2$s new where %3$s limit 1) is null
+      order by j.id)$query$, {schema_literal}, relation,
+    (select string_agg(
+       format(k.compares, '=', format('(j.arguments ->> %L)', labels[k.place])), ' and ')
+     from {schema}.snapshot_key(relation) k))
+    into orphans using ids, labels;
+exception when data_exception then
+  -- Some job's arguments do not fit the key's new type.
+  orphans := case when half = 0 then ids else {schema}.timer_orphans(w, relation, ids[1 : half])
+    || {schema}.timer_orphans(w, relation, ids[half + 1:]) end;
+end
+$$;
+
+-- Cancels the jobs whose rows have gone without a trigger firing, among the 2,000 jobs `after` an
+-- id. Those that are due are left to run. Returns the id after which to go on, or null at the end.
+create or replace function {schema}.timer_sweep(kind text, after bigint, out last bigint)
+  language plpgsql
+  set search_path = pg_catalog, pg_temp set row_security = off set lock_timeout = '50ms'
+  set enable_seqscan = off set jit = off set timezone = 'UTC' set datestyle = 'ISO' as $$
+declare
+  w {schema}.watch := (
+    select k from {schema}.watch k where k.type = 'timer:' || {schema}.current_name(kind));
+  relation regclass := {schema}.watch_table(w.id);
+  kind_id integer := ({schema}.timer_kind(kind)).id;
+  ids bigint[];
+begin
+  if relation is null then
+    return;
+  end if;
+
+  select case when count(*) = 2000 then max(j.id) end,
+      array_agg(j.id) filter (where j.subscription_id = kind_id and j.headers ? 'postrider-timer'
+        and j.state = 'pending' and j.due_at > now())
+    into last, ids
+    from (select * from {schema}.job n where n.id > after order by n.id limit 2000) j;
+
+  -- A writer that brings a row back locks its job too, so the second look is certain.
+  ids := {schema}.lock_waiting_jobs({schema}.timer_orphans(w, relation, ids));
+  perform {schema}.cancel_waiting_jobs(
+    {schema}.timer_orphans(w, relation, ids), 'obsolete', 'its row was deleted');
+exception when lock_not_available or deadlock_detected then
+  last := after;
+end
+$$;
+
+-- Returns whether a timer's table was altered in a way that can change rows without its triggers.
+create or replace function {schema}.timer_is_altered(watch_id integer) returns boolean
+  language sql stable security definer set search_path = pg_catalog, pg_temp set jit = off as $$
+  select exists (
+    select from {schema}.watch w
+    cross join {schema}.watch_table(w.id) relation
+    left join {schema}.watch_snapshot s on s.watch_id = w.id
+    where w.id = timer_is_altered.watch_id and relation is not null
+      and (s.memory_form <> {schema}.timer_memory_form(w, relation)
+        or exists (select from {schema}.watch_altered_columns(w, relation))))
+$$;
+
+-- Returns a query that describes a table's rows, or about `rows_max` of them if it has more: half
+-- those with the highest keys, which are often the newest, and half from random pages.
+create or replace function {schema}.timer_sample(
+  w {schema}.watch, relation regclass, rows_max integer, out query text, out is_whole boolean)
+  language plpgsql stable as $$
+declare
+  described text := format('select %s as followed from %s new',
+    {schema}.timer_expression(w, relation, {schema}.watch_names(w, relation), 'new', true), relation);
+  estimated_rows double precision;
+begin
+  execute format('select count(*) <= $1 from (select from %s limit $1 + 1) t', relation)
+    into is_whole using rows_max;
+  if is_whole then
+    query := described;
+    return;
+  end if;
+
+  with recursive tree(id) as (
+    select relation::oid
+    union
+    select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
+  )
+  select sum(case when c.reltuples > 0 then c.reltuples else pg_relation_size(c.oid) / 80 end)
+    into estimated_rows from tree join pg_class c on c.oid = tree.id and c.relkind = 'r';
+
+  query := format('(%1$s order by %2$s limit %3$s) union (%1$s tablesample system (%4$s) limit %5$s)',
+    described,
+    (select string_agg(format('new.%s desc', k.name), ', ' order by k.place)
+     from {schema}.snapshot_key(relation) k),
+    rows_max / 2, 50 * rows_max / greatest(estimated_rows, rows_max), rows_max);
+end
+$$;
+
+-- Compares about `rows_max` rows with their jobs, and the next `rows_max` jobs with their rows, in
+-- one snapshot. `examples` are the keys of some that differ. All is null if the table cannot be
+-- read.
+create or replace function {schema}.timer_compare(watch_id integer, rows_max integer,
+  out rows bigint, out is_whole boolean, out missing bigint, out overdue bigint,
+  out outdated bigint, out orphaned bigint, out examples text[])
+  language plpgsql stable security definer
+  set search_path = pg_catalog, pg_temp set row_security = off set lock_timeout = '1s'
+  set jit = off set timezone = 'UTC' set datestyle = 'ISO' set intervalstyle = 'postgres'
+  set bytea_output = 'hex' set extra_float_digits = 1 as $$
+declare
+  w {schema}.watch := (select k from {schema}.watch k where k.id = watch_id);
+  relation regclass := {schema}.watch_table(watch_id);
+  kind {schema}.subscription := {schema}.timer_kind({schema}.timer_kind_name(w));
+  sample record;
+  ids bigint[];
+begin
+  -- A caller with the owner's rights gains nothing if the table's code runs with them.
+  if relation is null or {schema}.watch_key(relation) = '{}'
+      or not (pg_has_role(session_user, current_user, 'member')
+        or {schema}.timer_may_read(relation)) then
+    return;
+  end if;
+
+  sample := {schema}.timer_sample(w, relation, least(rows_max, 100000));
+  execute format($query$
+    select count(*), count(*) filter (where v.fault = 'missing'),
+      count(*) filter (where v.fault = 'missing' and %1$s.timer_due_at(r.followed, $4) <= now()),
+      count(*) filter (where v.fault <> 'missing'),
+      (array_agg(r.followed ->> 'key' order by r.followed ->> 'key')
+        filter (where v.fault is not null))[1:5]
+    from (%2$s offset 0) r
+    cross join lateral %1$s.timer_judge($1, $2, $3, r.followed) j
+    cross join lateral (select case
+      when j.verdict not in ('served', 'exempt') then j.verdict
+      when j.verdict = 'served' and %1$s.timer_needs_adjusting(j.newest_id, r.followed, null)
+        then 'outdated' end offset 0) v(fault)$query$, {schema_literal}, sample.query)
+    into rows, missing, overdue, outdated, examples
+    using kind, w, {schema}.timer_bounds(w, relation), {schema}.timer_shift(w);
+
+  ids := array(
+    select j.id from {schema}.job j
+    where j.subscription_id = kind.id and j.due_at > now() and j.headers ? 'postrider-timer'
+      and j.state = 'pending'
+    order by j.subscription_id, j.priority, j.due_at limit least(rows_max, 100000));
+  is_whole := sample.is_whole and cardinality(ids) < rows_max;
+
+  ids := {schema}.timer_orphans(w, relation, ids);
+  select count(*), examples || array_agg(j.key::text) into orphaned, examples
+    from {schema}.job j where j.id = any(ids) and {schema}.unique_state(j.id, j.state) = 'pending';
+  examples := array(select distinct e from unnest(examples) e order by 1 limit 5);
+exception when insufficient_privilege or lock_not_available or data_exception
+    or feature_not_supported then
+  rows := null;
+end
+$$;

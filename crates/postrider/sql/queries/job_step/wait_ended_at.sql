@@ -1,0 +1,8 @@
+-- Returns when a wait in a race has ended.
+--
+-- Parameters:
+--   :job_id  bigint
+--   :name    text    of the step
+--
+-- Always one row.
+select {schema}.wait_ended_at(:job_id, :name) as ended_at

@@ -1,0 +1,12 @@
+-- Reads the next schedules of a job kind.
+--
+-- Parameters:
+--   :names     text[]  all that the kind has had
+--   :after_id  bigint
+--
+-- Index: schedule_pkey, a range. No row: there are no more.
+select c.id, c.tenant, c.key, c.arguments
+from {schema}.schedule c
+where c.id > :after_id and c.kind = any(:names) and c.cron is not null
+order by c.id
+limit 100

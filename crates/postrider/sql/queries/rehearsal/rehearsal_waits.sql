@@ -1,0 +1,20 @@
+-- Lists the open waits of a job that will not run before one of them ends.
+--
+-- Parameters:
+--   :id  bigint  the job
+--
+-- Indexes: job_pkey, a_step_is_stored_once. No row: it runs, waits for a retry, or has no open
+-- wait.
+with open as materialized (
+  select s.*
+  from {schema}.job_step s
+  where s.job_id = :id and s.name <> ''
+    and (s.finished_at is null and s.kind is distinct from 'failure') is true
+)
+
+select o.name::text collate "default" as name, o.kind, o.type::text collate "default" as type,
+  o.subject, o.selection, j.due_at <= now() as is_due
+from open o
+join {schema}.job j on j.id = :id
+-- A job's due time is set a moment after the deadlines of its waits.
+where j.state = 'pending' and j.due_at > (select min(e.due_at) from open e) - interval '1 minute'
