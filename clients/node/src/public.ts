@@ -88,6 +88,7 @@ export type {
   Winner,
   WorkflowSteps,
 } from "./steps/methods.js";
+export type { StepsWithSchema } from "./steps/schemas.js";
 export { ExactNumber, parse, stringify } from "./values/json.js";
 export type { StandardSchema } from "./values/payloads.js";
 export type { Logger } from "./values/report.js";

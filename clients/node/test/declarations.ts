@@ -51,14 +51,18 @@ test("a timer follows its rows", async (t) => {
     reminded.push([job.arguments.id, new Date(job.headers["postrider-timer"] ?? "")]);
   });
   const options = { beforeMs: DAY, key: "visit:{id}", timeZone: "Asia/Tokyo", includePast: true };
-  app.timer(remind, "visits", "starts_at", options);
+  app.timer(remind, "visits", "starts_at", { ...options, expiresAfterMs: 7 * DAY });
 
-  await db.query("insert into public.visits values (1, '2020-01-01 09:00')");
+  const past = new Date(Date.now() - 2 * DAY);
+  const inTokyo = "$1::timestamptz at time zone 'Asia/Tokyo'";
+  await db.query(`insert into public.visits values (1, ${inTokyo})`, [past]);
   await app.declare();
   assert.ok(await remind.find(db, "visit:1"));
 
+  await db.query("insert into public.visits values (5, '2020-01-01 09:00')");
+  assert.equal(await remind.find(db, "visit:5"), null);
+
   const soon = new Date(Date.now() + 2 * DAY);
-  const inTokyo = "$1::timestamptz at time zone 'Asia/Tokyo'";
   await db.query(`insert into public.visits select generate_series(2, 4), ${inTokyo}`, [soon]);
   await db.query("update public.visits set starts_at = starts_at + '7 days' where id = 3");
   await db.query("delete from public.visits where id = 4");
@@ -66,7 +70,7 @@ test("a timer follows its rows", async (t) => {
   await testing.advance(DAY);
   await testing.runDue();
   assert.deepEqual(reminded, [
-    [1, new Date("2020-01-01T00:00Z")],
+    [1, past],
     [2, soon],
   ]);
   const waiting = (await testing.enqueued(db, remind)).filter((job) => job.state === "pending");
@@ -90,6 +94,7 @@ test("a timer refuses mistakes at once", () => {
   assert.throws(() => app.timer("remind", "visits", "starts_at"), /kind: must be what app.job/);
   assert.throws(declare({ beforeMs: 1, afterMs: 1 }), /afterMs: cannot be combined/);
   assert.throws(declare({ beforeMs: -1 }), /beforeMs: must be a number between/);
+  assert.throws(declare({ expiresAfterMs: 999 }), /expiresAfterMs: must be a number between/);
   assert.throws(declare({ before: "1d" }), /before: /);
 
   app.timer(remind, "visits", "starts_at");

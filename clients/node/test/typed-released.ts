@@ -1,5 +1,5 @@
-// Uses of job kinds that compile with the released package, whose kinds have no output type. Only
-// the compiler checks them.
+// Uses that compile with the released packages, whose kinds have no output type, or whose steps
+// have no schema. Only the compiler checks them.
 
 import type pg from "pg";
 import {
@@ -7,6 +7,10 @@ import {
   type Children,
   type JobKind,
   type JobStatus,
+  type Received,
+  type RunningJob,
+  type StepOptions,
+  type Steps,
   type WorkflowSteps,
 } from "../src/index.js";
 
@@ -69,6 +73,28 @@ export async function statuses(pool: pg.Pool, part: Pick<JobKind, "status">) {
 export function stub(status: JobStatus): Pick<JobKind, "status"> {
   pay.status = async () => status;
   return { status: async () => status };
+}
+
+// A test builds a job by hand.
+type Handled = Received<RunningJob>;
+
+export function byHand(steps: Steps, workflow: WorkflowSteps): Partial<Handled>[] {
+  return [
+    { step: steps.step, waitUntil: workflow.waitUntil },
+    { step: async (_name, work) => (await work()) as never },
+    { waitUntil: async (_name, check) => (await check()) as never },
+    { arguments: {}, step: async (_name, work) => work() } as Handled,
+  ];
+}
+
+// A helper passes a step on, and the context keeps a literal type.
+export async function passOn(job: Handled, options: StepOptions) {
+  const given: Parameters<Handled["step"]> = ["given", () => 1];
+  await job.step(...given);
+  await job.step<number>("named", () => 1, options);
+
+  const result: { state: "paid" } = await job.step("literal", () => ({ state: "paid" }), options);
+  return result;
 }
 
 // Kinds that refer to themselves, or to each other.

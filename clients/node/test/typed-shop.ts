@@ -108,6 +108,45 @@ app.job("order", async (job) => {
   if (winner.branch === "early") return;
 });
 
+interface Charge {
+  id: string;
+  state: "paid" | "open";
+  paidAt: Date;
+}
+
+declare function charge(): Promise<Charge>;
+
+app.job("checkout", async (job) => {
+  const output = z.object({ state: z.enum(["paid", "open"]), paidAt: z.coerce.date() });
+  type Parsed = z.output<typeof output>;
+
+  const parsed = await job.step("parsed", charge, { output });
+  same<typeof parsed, Parsed>(true);
+
+  const options = { output, maxAttempts: 3 };
+  const literal = await job.step("literal", () => ({ state: "paid", paidAt: 0 }), options);
+  same<typeof literal, Parsed>(true);
+
+  const plain = await job.step("plain", charge, { maxAttempts: 3 });
+  same<typeof plain.paidAt, string>(true);
+
+  // The schema gets the result as JSON, and may accept the shape that earlier code has stored.
+  const former = z.string().transform((paidAt) => ({ paidAt }));
+  const either = z.union([z.looseObject({ paidAt: z.iso.datetime() }), former]);
+  (await job.step("either", charge, { output: either })).paidAt satisfies string;
+
+  // @ts-expect-error The id is no number.
+  await job.step("number", charge, { output: z.object({ id: z.number() }) });
+  // @ts-expect-error The result has no state.
+  await job.step("missing", () => ({ paidAt: new Date() }), { output });
+
+  const find = async () => (plain.id ? await charge() : undefined);
+  const found = await job.waitUntil("found", find, paid, "order:1", { timeoutMs: HOUR, output });
+  same<typeof found, Parsed | null>(true);
+  // @ts-expect-error The value is no object.
+  await job.waitUntil("flag", () => true, paid, "order:1", { timeoutMs: HOUR, output });
+});
+
 export async function codeOf(pool: pg.Pool, id: number): Promise<string | undefined> {
   const status = await ticket.status(pool, id);
   // @ts-expect-error The job may not have completed.

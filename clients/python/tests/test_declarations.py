@@ -77,7 +77,15 @@ def test_a_timer_follows_its_rows(project: Project) -> None:
     def remind(job: Job[Appointment]) -> None:
         reminded.append((job.arguments, datetime.fromisoformat(job.headers["postrider-timer"])))
 
-    app.timer(remind, table, "starts_at", before=day, key="appointment:{id}", tenant="{clinic}")
+    app.timer(
+        remind,
+        table,
+        "starts_at",
+        before=day,
+        expires_after=timedelta(hours=1),
+        key="appointment:{id}",
+        tenant="{clinic}",
+    )
     columns = "id bigint primary key, starts_at timestamptz, clinic text not null default 'north'"
     project.db.execute(f"create table {table} ({columns})")
     try:
@@ -89,6 +97,9 @@ def test_a_timer_follows_its_rows(project: Project) -> None:
         project.db.cursor().executemany(insert, [(row, now + 2 * day) for row in (2, 3, 4)])
         project.db.execute(f"update {table} set starts_at = %s where id = 3", [now + 9 * day])
         project.db.execute(f"delete from {table} where id = 4")
+
+        project.db.execute(insert, [5, now - timedelta(hours=2)])
+        assert not remind.find(project.db, "appointment:5", tenant="north")
 
         testing = Testing(app)
         testing.advance(day)
@@ -116,6 +127,8 @@ def test_a_timer_refuses_mistakes_at_once() -> None:
         app.timer(remind, "appointments", "starts_at", before=1, after=1)
     with pytest.raises(InvalidError, match="before: must be between"):
         app.timer(remind, "appointments", "starts_at", before=-1)
+    with pytest.raises(InvalidError, match="expires_after: must be between 1 and"):
+        app.timer(remind, "appointments", "starts_at", expires_after=0.5)
 
     app.timer(remind, "appointments", "starts_at")
     with pytest.raises(InvalidError, match="remind already has a timer"):

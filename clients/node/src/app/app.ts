@@ -361,16 +361,20 @@ export class App<Strict extends boolean = boolean> {
     const [options, handle] = split<KindOptions<unknown, unknown>, JobHandler<unknown>>(rest);
     const { arguments: schema, completesInTransaction, ...policy } = options;
     checkSchema("arguments", schema);
+
+    const parse = async (job: { arguments: unknown }) => {
+      if (schema) job.arguments = await validated(schema, job.arguments, "arguments");
+    };
     const call: JobHandler<unknown> = !schema
       ? handle
       : async (job) => {
-          job.arguments = await validated(schema, job.arguments, "arguments");
+          await parse(job);
           return handle(job);
         };
     this.#add(this.#handled, name, {
       section: "kinds",
       declared: declaration(name, policy),
-      handler: { call, written: handle },
+      handler: { call, parse, written: handle },
       completesInTransaction,
     });
 
@@ -448,7 +452,7 @@ export class App<Strict extends boolean = boolean> {
           await parse(delivery);
           return handle(delivery);
         };
-    this.#add(this.#handled, name, { ...subscription, handler: { call, written: handle } });
+    this.#add(this.#handled, name, { ...subscription, handler: { call, parse, written: handle } });
   }
 
   /**
@@ -496,7 +500,7 @@ export class App<Strict extends boolean = boolean> {
       batch.signal.throwIfAborted();
       return batch.deliveries.length > 0 ? await handle(batch) : undefined;
     };
-    const handler = { call, written: handle, isPipelined };
+    const handler = { call, parse, written: handle, isPipelined };
     this.#add(this.#handled, name, { ...subscription, handler, takesBatch: true });
   }
 
@@ -725,12 +729,16 @@ export class App<Strict extends boolean = boolean> {
   }
 
   /**
-   * Reports what this code would do with the unfinished jobs that have steps. Run it before you
-   * deploy a changed workflow.
+   * Reports what this code would do with the unfinished jobs and the stored schedules. Run it
+   * before you deploy a changed workflow or schema. No step runs, and nothing is stored or
+   * declared.
    *
-   * Each handler runs from its first line with the job's stored results, and is stopped where new
-   * work would begin. No step runs, and nothing is stored or declared. **Hooks and code outside
-   * steps do run.** If they have effects, rehearse on a copy of the database.
+   * For a job with steps, the handler runs from its first line with the stored results, and is
+   * stopped where new work would begin. **Hooks and code outside steps do run.** If they have
+   * effects, rehearse on a copy of the database.
+   *
+   * For any other job, and for a schedule, only the arguments or the payload are parsed by their
+   * schema. No handler or hook runs.
    *
    * @example
    * ```ts
@@ -751,7 +759,7 @@ export class App<Strict extends boolean = boolean> {
     const session = await this.#session(
       ["--rehearse"],
       [...this.#handled.values()],
-      { concurrency },
+      { concurrency, reads: true },
       {
         database: this.#withFleet(),
       },

@@ -424,10 +424,19 @@ export interface TimerOptions {
 
   /**
    * Whether an existing row gets a job even if both its time and the job's due time have passed.
-   * Those jobs run at once. A row that is written after the timer was set always gets a job.
+   * Those jobs run at once. A row that is written after the timer was set gets a job without this
+   * option. `expiresAfterMs` limits both.
    * @defaultValue false
    */
   includePast?: boolean;
+
+  /**
+   * How long after its time a row can still get a run, in milliseconds, from a second to ten years.
+   * It counts from the row's time, or from the job's due time if that is later. A row that is
+   * written with an older time gets no job, and a job that has not started by then expires. By
+   * default no time is too old.
+   */
+  expiresAfterMs?: number;
 }
 
 /** Arranges a timer as the engine reads it. */
@@ -437,18 +446,24 @@ export function timerOf(
   column: string,
   options: TimerOptions,
 ) {
-  const { beforeMs, afterMs, key, tenant, timeZone, includePast, ...rest } = options;
+  const { beforeMs, afterMs, expiresAfterMs, key, tenant, timeZone, includePast, ...rest } =
+    options;
   rejectUnknown(rest);
   if (typeof kind?.name !== "string") throw invalid("kind", "must be what app.job returns");
   if (beforeMs !== undefined && afterMs !== undefined) {
     throw invalid("afterMs", "cannot be combined with `beforeMs`");
   }
 
-  const offset = (field: string, value: number | undefined) =>
-    value === undefined ? undefined : `${milliseconds(field, value, 0, TIMER_OFFSET_MAX_MS)}ms`;
-  const offsets = { before: offset("beforeMs", beforeMs), after: offset("afterMs", afterMs) };
+  const span = (field: string, value: number | undefined, min = 0) =>
+    value === undefined ? undefined : `${milliseconds(field, value, min, TIMER_OFFSET_MAX_MS)}ms`;
+  const spans = {
+    before: span("beforeMs", beforeMs),
+    after: span("afterMs", afterMs),
+    expires_after: span("expiresAfterMs", expiresAfterMs, 1_000),
+  };
+
   const settings = { key, tenant, time_zone: timeZone, include_past: includePast };
-  return { kind: kind.name, table, column, ...offsets, ...settings };
+  return { kind: kind.name, table, column, ...spans, ...settings };
 }
 
 /** Arranges a policy as the engine reads it. */
@@ -483,7 +498,7 @@ export function subscribed(
   const sources = [types].flat();
   const defined = sources.filter((source) => typeof source !== "string");
   const schemas = new Map(defined.map((type) => [type.name, type.schema]));
-  const parse = async ({ event }: Delivery) => {
+  const parse = async ({ event }: Pick<Delivery, "event">) => {
     const schema = schemas.has(event.type) ? schemas.get(event.type) : data;
     if (schema) event.data = await validated(schema, event.data, "data");
   };

@@ -149,6 +149,8 @@ interface Line {
   /** Whether an earlier run has asked for a step. */
   has_steps?: boolean;
   idempotency_key: string;
+  /** Whether a rehearsal asks only if the payload can be read. */
+  read_only?: boolean;
 }
 
 export interface JobLine extends Line, Pick<Job, "kind" | "tenant" | "key" | "arguments"> {
@@ -166,7 +168,8 @@ export interface DeliveryLine extends Line {
   event: EventFields<unknown>;
 }
 
-export interface BatchLine extends Pick<Line, "id" | "job_id" | "database" | "token"> {
+export interface BatchLine
+  extends Pick<Line, "id" | "job_id" | "database" | "token" | "read_only"> {
   type: "batch";
   subscription: string;
   deliveries: DeliveryLine[];
@@ -256,8 +259,9 @@ class MessageOf {
     return (tx, output) => this.#run.complete(tx, output);
   }
 
-  get step(): Steps["step"] {
-    return (...given) => this.#run.steps.step(...given) as Promise<never>;
+  get step(): Received<Steps>["step"] {
+    return (...given: Parameters<Checkpoints["step"]>) =>
+      this.#run.steps.step(...given) as Promise<never>;
   }
 
   get stepIdempotencyKey(): (name: string) => string {
@@ -285,8 +289,9 @@ class MessageOf {
       this.#run.steps.wait(...given) as Promise<never>;
   }
 
-  get waitUntil(): WorkflowSteps["waitUntil"] {
-    return (...given) => this.#run.steps.waitUntil(...given) as Promise<never>;
+  get waitUntil(): Received<Steps>["waitUntil"] {
+    return (...given: Parameters<Checkpoints["waitUntil"]>) =>
+      this.#run.steps.waitUntil(...given) as Promise<never>;
   }
 
   get call(): WorkflowSteps["call"] {

@@ -3,7 +3,8 @@
 import { PostriderError } from "../base/errors.js";
 
 /**
- * Jobs of one kind or subscription for which a {@link Rehearsal} has found the same problem.
+ * Jobs or schedules of one kind or subscription for which a {@link Rehearsal} has found the same
+ * problem.
  * @category Workflows
  */
 export interface RehearsalFinding {
@@ -17,10 +18,11 @@ export interface RehearsalFinding {
    * What would happen to the jobs:
    *
    * - `differs`: the code differs from the steps that they have stored, so a strict worker would
-   *   hold them.
+   *   hold them. Or they wait for other events than the code would.
    * - `needs_higher_version`: a higher version has run them, so every worker with this code would
    *   hold them.
-   * - `fails`: the handler fails before the next step.
+   * - `fails`: the handler fails before the next step, the code cannot read their arguments or
+   *   payloads, or the app no longer has a handler for their kind or subscription.
    * - `unknown`: their way depends on a step that has to run again, so the rest could not be
    *   checked.
    */
@@ -34,22 +36,25 @@ export interface RehearsalFinding {
   /** How many jobs this finding covers. */
   jobs: number;
 
-  /** The ids of up to five of these jobs. */
+  /** The ids of up to five of these jobs. A finding for schedules has none. */
   jobIds: number[];
 }
 
 /**
- * What {@link App.rehearse} has found out about the unfinished jobs that have steps.
+ * What {@link App.rehearse} has found out about the unfinished jobs and the stored schedules.
  * @category Workflows
  */
 export interface Rehearsal {
   /** Whether `affected` is 0. Jobs that could not be checked do not count. */
   isSafe: boolean;
 
-  /** How many unfinished jobs have steps. */
+  /** How many unfinished jobs have steps, so that their handlers were run. */
   jobs: number;
 
-  /** How many jobs would differ from their stored steps, would fail, or need a higher version. */
+  /**
+   * How many jobs would differ from their stored steps, would fail, or need a higher version. Jobs
+   * without steps count too, so this can be more than `jobs`.
+   */
   affected: number;
 
   /**

@@ -22,6 +22,8 @@ import { DeliveryOf, JobOf, jobIdOf, RunningBatchOf, type WorkLine } from "./rec
 export interface Handler {
   /** Parses the payload, and calls `written`. */
   call(message: never): unknown;
+  /** Only parses the `arguments` of a job or the `event` of a delivery, in place. */
+  parse?(message: never): Promise<void>;
   /** The application's own function. */
   written: object;
   /** Whether a failure in a batch holds back the later deliveries of its key. */

@@ -20,6 +20,7 @@ import type { Logger } from "../values/report.js";
 import { answerLine } from "./answer-line.js";
 import { type PasswordRequest, Passwords } from "./passwords.js";
 import { type Child, exited, notStarted, startProgram, type Target } from "./program.js";
+import { readingAnswer } from "./reading.js";
 import type { WorkLine } from "./received.js";
 import type { RehearsalLine } from "./rehearsal.js";
 import { type Handler, Run, type Shared } from "./run.js";
@@ -262,8 +263,13 @@ export class Session {
       const run = this.running.get(line.id);
       if (run) this.#takeInterrupt(run, line.reason);
     } else if (line.type === "job" || line.type === "delivery" || line.type === "batch") {
-      this.#guarded(() => this.#run(line, loopBlockedMs));
+      if (line.read_only) void this.#readPayload(line);
+      else this.#guarded(() => this.#run(line, loopBlockedMs));
     }
+  }
+
+  async #readPayload(line: WorkLine): Promise<void> {
+    this.#send(await readingAnswer(line, this.#work.handlers));
   }
 
   /** By the next turn, each branch that has got a reply has made its next call. */

@@ -30,7 +30,7 @@ Options:
                          (POSTRIDER_HEALTH_ADDRESS)
   --reload               Restart when a source file changes; for development
   --declare-only         Store the declarations, and exit
-  --rehearse             Say what this code would do with unfinished jobs
+  --rehearse             Check that this code can read and go on with its jobs
   -h, --help             Print this help`;
 
 const FLAGS = {

@@ -5,6 +5,7 @@ import type { Rules } from "../base/strict.js";
 import { type Event, type EventFields, toEvent } from "../recording/events.js";
 import { stepKey } from "../steps/idempotency.js";
 import type { Steps, WorkflowSteps } from "../steps/methods.js";
+import type { StepsWithSchema } from "../steps/schemas.js";
 import { missingLog } from "./job-log.js";
 
 interface Message {
@@ -78,7 +79,8 @@ type Supplied =
  * The plain types, such as {@link RunningJob}, leave some members optional or out, so that a test
  * can build such an object by hand. `Received` makes `headers`, `enqueuedAt`, `idempotencyKey`,
  * `stepIdempotencyKey`, `log`, `subscription` and `isHeldBack` required. To a job or a delivery it
- * also adds the {@link WorkflowSteps}, and it makes a {@link Batch} iterable.
+ * also adds the {@link WorkflowSteps} and the {@link StepsWithSchema}, and it makes a {@link Batch}
+ * iterable.
  *
  * @example
  * ```ts
@@ -92,7 +94,10 @@ export type Received<M> = M extends { deliveries: readonly (infer Member)[] }
   ? { readonly deliveries: readonly Received<Member>[] } & M &
       Iterable<Received<Member>> &
       Required<Pick<M, Extract<keyof M, "isHeldBack">>>
-  : M & Required<Pick<M, Extract<keyof M, Supplied>>> & (M extends Steps ? WorkflowSteps : unknown);
+  : (M extends Steps ? StepsWithSchema : unknown) &
+      M &
+      Required<Pick<M, Extract<keyof M, Supplied>>> &
+      (M extends Steps ? WorkflowSteps : unknown);
 
 /**
  * An attempt to deliver an event to a subscription. Hooks, batch handlers and the handlers of a

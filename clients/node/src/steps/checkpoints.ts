@@ -5,6 +5,7 @@ import { invalid, rejectUnknown } from "../base/errors.js";
 import { stemOf } from "../base/strict.js";
 import type { Event } from "../recording/events.js";
 import { parse } from "../values/json.js";
+import { checkSchema } from "../values/payloads.js";
 import { type Logger, storableProgress } from "../values/report.js";
 import { awaitedEvent, conditionRequest, waitRequest } from "./awaited.js";
 import { Calls, type Owner, type Step } from "./calls.js";
@@ -30,6 +31,7 @@ import {
   type Requests,
 } from "./requests.js";
 import { resultJson, StepRunner } from "./runner.js";
+import { type OutputOption, parsedResult } from "./schemas.js";
 
 const ATTEMPTS_MAX = 1_000;
 const PROGRESS_BYTES_MAX = 1024;
@@ -49,10 +51,15 @@ export class Checkpoints {
     this.runner = new StepRunner(owner, this.calls, logger);
   }
 
-  step(name: string, work: () => unknown, options: StepOptions = {}): Promise<unknown> {
+  step(
+    name: string,
+    work: () => unknown,
+    options: StepOptions & OutputOption = {},
+  ): Promise<unknown> {
     return this.calls.tracked(name, async () => {
-      const { connection, maxAttempts, timeoutMs, ...rest } = options;
+      const { connection, maxAttempts, timeoutMs, output, ...rest } = options;
       rejectUnknown(rest);
+      checkSchema("output", output);
       if (typeof work !== "function") throw invalid("work", "must be a function, not its result");
       if ("connection" in options && !connection) throw invalid("connection", `is ${connection}`);
 
@@ -66,7 +73,11 @@ export class Checkpoints {
 
       const hasOwnAttempts = maxAttempts !== undefined || timeoutMs !== undefined;
       const step = { name, work, connection, hasOwnAttempts };
-      return await this.calls.during(name, (exchange) => this.runner.run(exchange, step, request));
+      const result = await this.calls.during(name, (exchange) =>
+        this.runner.run(exchange, step, request),
+      );
+
+      return output ? await parsedResult(name, output, result) : result;
     });
   }
 
@@ -96,16 +107,20 @@ export class Checkpoints {
     check: () => unknown,
     types: AwaitedTypes,
     subject: string,
-    options: ConditionOptions,
+    options: ConditionOptions & OutputOption,
   ): Promise<unknown> {
     return this.calls.tracked(name, async () => {
       if (typeof check !== "function") throw invalid("check", "must be a function, not its result");
-      const request = conditionRequest(types, subject, options);
+      const { output, ...condition } = { ...options };
+      checkSchema("output", output);
+      const request = conditionRequest(types, subject, condition);
 
-      return await this.calls.during(name, async (exchange) => {
+      const result = await this.calls.during(name, async (exchange) => {
         const stored = await exchange.begin(request);
         return stored ? stored.output : await this.#check(exchange, { name, work: check });
       });
+
+      return output && result !== null ? await parsedResult(name, output, result) : result;
     });
   }
 

@@ -162,7 +162,7 @@ type EventOf<Type> = Type extends { schema: StandardSchema<unknown, infer Data> 
     ? Event
     : Event & { type: Type };
 
-type Truthy<T> = Exclude<T, false | 0 | "" | null | undefined>;
+export type Truthy<T> = Exclude<T, false | 0 | "" | null | undefined>;
 
 type Method = (...values: never[]) => unknown;
 
@@ -241,6 +241,8 @@ export interface Steps {
    * A step runs at least once, so give other systems {@link Job.stepIdempotencyKey}. With
    * {@link StepOptions.connection}, its writes to the database happen exactly once. Do not sleep or
    * wait inside a step.
+   *
+   * In a handler it also takes a schema as the option `output`. See {@link StepsWithSchema.step}.
    *
    * @example
    * ```ts
@@ -399,6 +401,9 @@ export interface WorkflowSteps {
    *
    * With `strict`, an empty array or a driver's result without rows means that nothing was found,
    * and the wait goes on. Without `strict`, such a value ends the wait, and the log warns.
+   *
+   * In a handler it also takes a schema as the option `output`. See
+   * {@link StepsWithSchema.waitUntil}.
    *
    * @example
    * ```ts

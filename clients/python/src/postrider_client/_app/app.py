@@ -724,13 +724,17 @@ class App:
         return to_run_report(session.report_line)
 
     def rehearse(self, *, concurrency: int = 10) -> Rehearsal:
-        """Reports what this code would do with the unfinished jobs that have steps.
+        """Reports what this code would do with the unfinished jobs and the stored schedules.
 
-        Call it before you deploy a changed workflow. Each handler runs from its first line, gets
-        its stored results, and is stopped where further work would begin. No step runs, nothing is
+        Call it before you deploy a changed workflow or payload type. No step runs, nothing is
         stored, and nothing is declared.
 
-        Hooks and the code outside steps do run. If they have effects, use a copy of the database.
+        For a job with steps, the handler runs from its first line, gets its stored results, and is
+        stopped where further work would begin. Hooks and the code outside steps do run. If they
+        have effects, use a copy of the database.
+
+        For any other job, and for a schedule, only the arguments or the payload are parsed. No
+        handler or hook runs.
 
         ```python
         rehearsal = app.rehearse()
@@ -750,7 +754,7 @@ class App:
         return to_rehearsal(session.report_line)
 
     async def rehearse_async(self, *, concurrency: int = 10) -> Rehearsal:
-        """Reports what this code would do with the unfinished jobs that have steps.
+        """Reports what this code would do with the unfinished jobs and the stored schedules.
 
         It is `rehearse` for a coroutine, and runs async handlers on the caller's event loop.
         """
@@ -924,10 +928,10 @@ class App:
 
     def _session(self, options: RunOptions, *flags: str, owns_process: bool) -> Session:
         refuse_unfit_patches(is_in_thread=threading.current_thread() is not threading.main_thread())
-        work = self._work(options, owns_process=owns_process)
+        work = self._work(options, owns_process=owns_process, reads="--rehearse" in flags)
         return Session(replace(work, flags=[*work.flags, *flags]))
 
-    def _work(self, options: RunOptions, *, owns_process: bool) -> Work:
+    def _work(self, options: RunOptions, *, owns_process: bool, reads: bool = False) -> Work:
         reject_unknown(options, RunOptions)
         queues = options.get("queues") or {}
         handlers = self._handlers_of(queues)
@@ -940,6 +944,7 @@ class App:
             grace_ms=round(seconds("grace", options.get("grace", GRACE), 0, DAY) * 1000),
             stuck_after_ms=round(stuck_after * 1000),
             **({"health_every_ms": HEALTH_EVERY_MS} if self._on_health else {}),
+            **({"reads": True} if reads else {}),
         )
         wanted = {
             "--migrate": options.get("migrate", True),

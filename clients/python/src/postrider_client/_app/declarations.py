@@ -283,7 +283,14 @@ class TimerOptions(TypedDict, total=False):
 
     Without it, an existing row gets no job if both its time and its job's due time have passed. Set
     it if such rows are work that is still to do, such as carts to expire. A row that is written
-    later always gets a job.
+    later gets a job without it. `expires_after` limits both.
+    """
+    expires_after: Duration
+    """How long after its time a row can still get a run, from a second to ten years.
+
+    It counts from the row's time, or from the job's due time if that is later. A row that is
+    written with an older time gets no job, and a job that has not started by then expires. By
+    default no time is too old.
     """
 
 
@@ -306,8 +313,12 @@ def timer_of(kind: object, table: str, column: str, options: TimerOptions) -> di
     given: dict[str, Any] = {key: value for key, value in options.items() if value is not None}
     if "before" in given and "after" in given:
         raise invalid("after", "cannot be combined with `before`")
-    for offset in given.keys() & {"before", "after"}:
-        given[offset] = f"{round(seconds(offset, given[offset], 0, TIMER_OFFSET_MAX) * 1000)}ms"
+
+    for option in given.keys() & {"before", "after", "expires_after"}:
+        shortest = 1 if option == "expires_after" else 0
+        span = seconds(option, given[option], shortest, TIMER_OFFSET_MAX)
+        given[option] = f"{round(span * 1000)}ms"
+
     return {"kind": kind.name, "table": table, "column": column, **given}
 
 

@@ -8,7 +8,7 @@ from .._base.errors import EngineError
 
 @dataclass(frozen=True, kw_only=True)
 class RehearsalFinding:
-    """A set of jobs for which a rehearsal has found the same problem."""
+    """A set of jobs or schedules for which a rehearsal has found the same problem."""
 
     name: str
     """The name of the jobs' kind or subscription."""
@@ -17,11 +17,12 @@ class RehearsalFinding:
     forecast: Literal["differs", "needs_higher_version", "fails", "unknown"]
     """What would happen to these jobs under the rehearsed code.
 
-    - `differs`: The handler's steps do not match what the job has stored. A strict worker would
-      hold the job.
+    - `differs`: The handler's steps do not match what the job has stored, so a strict worker would
+      hold the job. Or the job waits for other events than the code would.
     - `needs_higher_version`: Code with a higher `Policy.version` has run the job, so every worker
       with this code would hold it.
-    - `fails`: The handler raises an error before its next step.
+    - `fails`: The handler raises an error before its next step, the code cannot read the arguments
+      or the payload, or the app no longer has a handler for the kind or subscription.
     - `unknown`: A failed step has to run again first, so the rest could not be checked.
     """
     action: str
@@ -29,7 +30,10 @@ class RehearsalFinding:
     jobs: int
     """How many jobs have this finding."""
     job_ids: list[int]
-    """The ids of up to five of the jobs, to look at with `postrider jobs show`."""
+    """The ids of up to five of the jobs, to look at with `postrider jobs show`.
+
+    A finding for schedules has none.
+    """
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -37,9 +41,12 @@ class Rehearsal:
     """What `App.rehearse` has found. Print it to get a report for people."""
 
     jobs: int
-    """How many unfinished jobs have steps, and were therefore rehearsed."""
+    """How many unfinished jobs have steps, so that their handlers were run."""
     affected: int
-    """How many jobs would differ from what they have stored, fail, or need a higher version."""
+    """How many jobs would differ from what they have stored, fail, or need a higher version.
+
+    Jobs without steps count too, so this can be more than `jobs`.
+    """
     unknown: int
     """How many jobs could not be checked, because a failed step has to run again first."""
     findings: list[RehearsalFinding]

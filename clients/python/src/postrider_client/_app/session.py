@@ -35,6 +35,7 @@ from .._steps.lease import Lease
 from .._values.json import Codec
 from .passwords import Passwords
 from .program import Program, failure
+from .reading import reading_answer
 from .verdict import answer_line
 
 M = TypeVar("M", Job, Delivery)
@@ -50,7 +51,7 @@ REASONS = {
     "shutdown": "the worker is stopping",
     "lease_lost": "its lease was lost",
 }
-JOB_ID = re.compile(rb'\{"type":"\w+","id":(\d+|"[^"]+")')
+JOB_ID = re.compile(rb'\{"type":"\w+","id":(-?\d+|"[^"]+")')
 REPLY_IDS = re.compile(rb'\{"type":"reply","id":(\d+|"[^"]+"),"call":(\d+)')
 
 
@@ -219,6 +220,10 @@ class Session:
             case "job" | "delivery" | "batch" if not self._is_over:
                 name = fields["kind" if fields["type"] == "job" else "subscription"]
                 handler = self.work.handlers[name]
+                if fields.get("read_only"):
+                    self._read_payload(fields, handler)
+                    return None
+
                 call = Call(handler, self._given(fields, handler), self.work.hooks, self._watch)
                 self.running[fields["id"]] = call
                 if handler.is_async:
@@ -253,6 +258,18 @@ class Session:
             case "error":
                 self.error = self.work.program.explained(self._passwords.engine_error(fields))
         return None
+
+    def _read_payload(self, fields: dict[str, Any], handler: Handler) -> None:
+        """Parses a payload where its handler would run, because a model's validator may block."""
+
+        def answer() -> bool:
+            self._outbox.put(reading_answer(fields, handler))
+            return True
+
+        if handler.is_async:
+            self._on_loop(answer)
+        elif not self._threads.submit(partial(self._context.copy().run, answer), lambda: None):
+            answer()
 
     def _give_back(self, call: Call, reason: str) -> None:
         """Answers for a call that has not begun, so that it uses no attempt."""

@@ -63,7 +63,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--health-address", "answer /health/live and /health/ready here", **probe)
     add("--once", "run what is due, print a report as JSON, and exit", action="store_true")
     add("--deadline", "with --once, start no job after this (300)", type=float, metavar="SECONDS")
-    add("--rehearse", "say what this code would do with unfinished jobs", action="store_true")
+    add("--rehearse", "check that this code can read and go on with its jobs", action="store_true")
 
     add(
         "--processes", "run this many processes, and replace any that ends", type=count, metavar="N"

@@ -73,6 +73,11 @@ final class Dispatcher {
 	private void begin(JsonFields line) {
 		Route<?> route = Objects.requireNonNull(setup.routes().get(RunningAttempt.nameIn(line)), "handler");
 		Lease lease = new Lease(line, setup.postrider(), setup.transactions(), engine);
+		if (line.flag("read_only")) {
+			read(() -> engine.send(Reading.answer(line, lease, route)));
+			return;
+		}
+
 		Call call = new Call(line, lease, setup.observer(), setup.interceptors());
 		running.put(lease.id, call);
 
@@ -82,6 +87,16 @@ final class Dispatcher {
 		catch (RuntimeException | OutOfMemoryError error) {
 			Failures.LOG.log(Level.ERROR, call + " got no thread, and uses no attempt; lower the concurrency", error);
 			answer(call, call.failure(new SnoozeException(WITHOUT_THREAD)));
+		}
+	}
+
+	/** Reads a payload in a handler's thread, because a codec may depend on that. */
+	private void read(Runnable reading) {
+		try {
+			threads.execute(reading);
+		}
+		catch (RuntimeException | OutOfMemoryError withoutThread) {
+			reading.run();
 		}
 	}
 

@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of {@link Worker.Builder#rehearse}: what the handlers would do with their
- * unfinished workflows.
+ * The result of {@link Worker.Builder#rehearse}: what the handlers would do with the
+ * unfinished jobs and the stored schedules.
  *
- * @param jobs the number of unfinished jobs with steps
- * @param affected how many would differ from their stored steps, fail, or need a higher
- * version
+ * @param jobs the number of unfinished jobs with steps, whose handlers were run
+ * @param affected how many jobs would differ from their stored steps, fail, or need a
+ * higher version. Jobs without steps count too, so this can be more than {@code jobs}
  * @param unknown how many could not be checked, because their way depends on a step that
  * has to run again
  * @param findings the affected and unchecked jobs in up to 100 groups, the largest first
@@ -41,7 +41,7 @@ public record Rehearsal(long jobs, long affected, long unknown, List<Finding> fi
 
 		/**
 		 * The job would skip a stored step, or ask for other children than it has
-		 * started.
+		 * started. Or it waits for other events than the code would.
 		 */
 		DIFFERS,
 
@@ -53,7 +53,8 @@ public record Rehearsal(long jobs, long affected, long unknown, List<Finding> fi
 
 		/**
 		 * The handler would throw, for example because a stored result does not fit its
-		 * class.
+		 * class. Or the code cannot read the arguments or the payload, or the app no
+		 * longer has a handler for the kind or subscription.
 		 */
 		FAILS,
 
@@ -63,14 +64,14 @@ public record Rehearsal(long jobs, long affected, long unknown, List<Finding> fi
 	}
 
 	/**
-	 * Jobs of one kind or subscription that would do the same.
+	 * Jobs or schedules of one kind or subscription that would do the same.
 	 *
 	 * @param name the name of their kind or subscription
 	 * @param database their database in a fleet, or null for the main one
 	 * @param forecast what they would do
 	 * @param action what they would do, in words that follow "would"
 	 * @param jobs how many they are
-	 * @param jobIds the ids of up to five of them
+	 * @param jobIds the ids of up to five of them. A finding for schedules has none
 	 */
 	public record Finding(String name, @Nullable String database, Forecast forecast, String action, long jobs,
 			List<Long> jobIds) {

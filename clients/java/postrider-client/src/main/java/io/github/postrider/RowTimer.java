@@ -89,10 +89,22 @@ public final class RowTimer {
 
 	/**
 	 * Gives a job also to the existing rows whose time and due time have both passed. By
-	 * default, they get none.
+	 * default, they get none. {@link #expiresAfter expiresAfter} limits how old they may
+	 * be.
 	 */
 	public RowTimer includePast() {
 		return with("include_past", true);
+	}
+
+	/**
+	 * Sets how long after its time a row can still get a run. That counts from the row's
+	 * time, or from the job's due time if that is later. A row that is written with an
+	 * older time gets no job, and a job that has not started by then expires. By default
+	 * no time is too old.
+	 * @throws PostriderException if the span is under a second or over ten years
+	 */
+	public RowTimer expiresAfter(Duration span) {
+		return with("expires_after", Limits.millis("expiresAfter", span, 1000, OFFSET_MAX) + "ms");
 	}
 
 	private RowTimer withOffset(String field, Duration span, String opposite) {

@@ -556,13 +556,17 @@ public final class Worker implements AutoCloseable {
 		}
 
 		/**
-		 * Reports what these handlers would do with their unfinished jobs that have
-		 * steps. Call it before you deploy a changed workflow. Each handler runs from its
-		 * first line with its stored results, and is stopped where new work would begin.
+		 * Reports what these handlers would do with the unfinished jobs and the stored
+		 * schedules. Call it before you deploy a changed workflow or payload class. No
+		 * step runs, and nothing is stored, declared or migrated.
 		 * <p>
-		 * No step runs, and nothing is stored, declared or migrated. But <b>interceptors
-		 * and code outside steps do run</b>. If they have effects, rehearse on a copy of
-		 * the database.
+		 * For a job with steps, the handler runs from its first line with the stored
+		 * results, and is stopped where new work would begin. <b>Interceptors and code
+		 * outside steps do run</b>. If they have effects, rehearse on a copy of the
+		 * database.
+		 * <p>
+		 * For any other job, and for a schedule, only the arguments or the payload are
+		 * read as their class. No handler or interceptor runs.
 		 * @throws PostriderException of the kind {@link PostriderException.Kind#ENGINE
 		 * ENGINE} if the program cannot start or connect
 		 */
@@ -683,6 +687,10 @@ public final class Worker implements AutoCloseable {
 				.withAll(settings)
 				.with("queues", queues)
 				.with("grace_ms", grace.toMillis());
+			if (mode.contains(REHEARSE)) {
+				start = start.with("reads", true);
+			}
+
 			return new Session(setup(onEnd), flags, start);
 		}
 

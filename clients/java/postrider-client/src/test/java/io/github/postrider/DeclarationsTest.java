@@ -74,18 +74,24 @@ class DeclarationsTest extends DatabaseTest {
 	@Test
 	void aTimerFollowsItsRows() throws Exception {
 		JobKind<Visit> remind = JobKind.of("declared.remind", Visit.class);
-		RowTimer timer = RowTimer.of(remind.name(), "visits", "starts_at").before(DAY).key("visit:{id}");
+		RowTimer timer = RowTimer.of(remind.name(), "visits", "starts_at")
+			.before(DAY)
+			.expiresAfter(DAY.multipliedBy(7))
+			.key("visit:{id}");
 		worker.jobWithOutput(remind, (job) -> job.arguments().id() + " " + timeOf(job))
 			.timer(timer.tenant("{clinic}").timeZone(ZoneId.of("Asia/Tokyo")).includePast());
 
-		db.createStatement()
-			.execute(
-					"""
-							create table public.visits (id bigint primary key, starts_at timestamp, clinic text not null default 'north');
-							insert into public.visits values (1, '2020-01-01 09:00')""");
+		Instant past = Instant.now().minus(DAY.multipliedBy(2)).truncatedTo(ChronoUnit.SECONDS);
+		db.createStatement().execute("""
+				create table public.visits (
+					id bigint primary key, starts_at timestamp, clinic text not null default 'north');
+				insert into public.visits values (1, timestamptz '%s' at time zone 'Asia/Tokyo')""".formatted(past));
 		try {
 			worker.declare();
 			assertThat(postrider.findJob(db, remind, "visit:1", "north")).isNotNull();
+
+			db.createStatement().execute("insert into public.visits values (5, '2020-01-01 09:00')");
+			assertThat(postrider.findJob(db, remind, "visit:5", "north")).isNull();
 
 			Instant soon = Instant.now().plus(DAY.multipliedBy(2)).truncatedTo(ChronoUnit.SECONDS);
 			db.createStatement().execute("""
@@ -95,7 +101,7 @@ class DeclarationsTest extends DatabaseTest {
 
 			testing.advance(DAY);
 			assertThat(testing.runDue()).extracting(Testing.Run::output)
-				.containsExactlyInAnyOrder("1 2020-01-01T00:00:00Z", "2 " + soon);
+				.containsExactlyInAnyOrder("1 " + past, "2 " + soon);
 			assertThat(testing.enqueued(db, remind)).filteredOn((job) -> job.state() == JobState.PENDING)
 				.extracting(Testing.EnqueuedJob::arguments)
 				.containsExactly(new Visit(3));
@@ -114,6 +120,7 @@ class DeclarationsTest extends DatabaseTest {
 
 		assertRefused(Kind.INVALID, "after: cannot be combined", () -> timer.before(DAY).after(DAY));
 		assertRefused(Kind.INVALID, "before: must be between", () -> timer.before(DAY.negated()));
+		assertRefused(Kind.INVALID, "expiresAfter: must be between", () -> timer.expiresAfter(Duration.ofMillis(999)));
 		assertRefused(Kind.INVALID, "remind: already has a timer", () -> worker.timer(timer).timer(timer));
 	}
 

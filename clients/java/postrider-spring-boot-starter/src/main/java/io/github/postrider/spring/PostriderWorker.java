@@ -94,10 +94,12 @@ public final class PostriderWorker implements SmartInitializingSingleton, SmartL
 	}
 
 	/**
-	 * Reports what the handlers would do with their unfinished jobs, as
-	 * {@link Worker.Builder#rehearse} does. Set
-	 * {@code postrider.worker.auto-startup=false} for that, or this code takes jobs
-	 * meanwhile.
+	 * Reports what the handlers would do with the unfinished jobs and the stored
+	 * schedules, as {@link Worker.Builder#rehearse} does. For a job without steps, it
+	 * only reads the payload as the method's parameter, and does not call the method.
+	 * <p>
+	 * Set {@code postrider.worker.auto-startup=false} for a rehearsal, or this code takes
+	 * jobs meanwhile.
 	 */
 	public Rehearsal rehearse() {
 		return this.builder.get().rehearse();
