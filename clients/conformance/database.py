@@ -52,6 +52,7 @@ class Database:
 
         self._jobs: dict[str, Fields] = {}
         self._deliveries: dict[str, Fields] | None = None
+        self._delivery_ids: dict[str, int] = {}
 
     def enqueue(self, payload: Fields, value: str, options: Fields) -> None:
         parameters = {"payload": Jsonb(payload), "value": value, "options": Jsonb(options)}
@@ -66,8 +67,16 @@ class Database:
         statement = "select postrider.record(%s, %s, %s, tenant => %s)"
         self.connection.execute(statement, [type, subject, data, tenant])
 
+    def declare(self, declarations: Fields) -> None:
+        """Stores declarations, as a worker does whose `start` line has these fields."""
+        start = json.dumps({"type": "start", "protocol": 1, **declarations})
+        subprocess.check_output([PROGRAM, "pipe", "--declare-only"], input=f"{start}\n", text=True)
+
     def cancel(self, name: str) -> None:
-        self.connection.execute("select postrider.cancel_job(%(id)s, %(tenant)s)", self._jobs[name])
+        if job := self._jobs.get(name):
+            self.connection.execute("select postrider.cancel_job(%(id)s, %(tenant)s)", job)
+        else:
+            command("jobs", "cancel", str(self.id_of(name)))
 
     def retry(self, name: str) -> None:
         command("jobs", "retry", str(self._jobs[name]["id"]))
@@ -100,10 +109,11 @@ class Database:
         return [job["name"] for job in self.connection.execute(query)]
 
     def rests(self, but: list[str]) -> bool:
-        """Whether no job is due or runs, apart from those with these names."""
-        query = """select from postrider.job
-            where (state = 'running' and arguments ->> 'name' <> all(%s))
-                or (state = 'pending' and due_at <= now())"""
+        """Whether no `test.job` is due or runs, apart from those with these names."""
+        query = """select from postrider.job j
+            join postrider.subscription s on s.id = j.subscription_id and s.name = 'test.job'
+            where (j.state = 'running' and j.arguments ->> 'name' <> all(%s))
+                or (j.state = 'pending' and j.due_at <= now())"""
         return self.connection.execute(query, [but]).rowcount == 0
 
     def finished_steps(self, names: list[str]) -> set[str]:
@@ -121,7 +131,8 @@ class Database:
         return self.connection.execute(query, [self.id_of(name)]).rowcount > 0
 
     def id_of(self, name: str) -> int:
-        return int(self._jobs[name]["id"])
+        """Returns the id of a job, or of a delivery whose status was read."""
+        return int(self._jobs[name]["id"] if name in self._jobs else self._delivery_ids[name])
 
     def records(self) -> list[Fields]:
         """Returns all that is stored about unfinished jobs."""
@@ -188,6 +199,7 @@ class Database:
         if not (delivery := self._deliveries.get(name)):
             return {"state": "recorded"}
 
+        self._delivery_ids[name] = delivery["id"]
         is_pending = delivery["state"] in ("scheduled", "retryable")
         return {
             "state": "pending" if is_pending else delivery["state"],

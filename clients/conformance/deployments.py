@@ -1,77 +1,98 @@
 """Changes the code of generated programs while their jobs are on the way.
 
 No finished effect may happen again, and no stored answer may be ignored, or else the job is held. A
-rehearsal must predict which jobs those are.
+rehearsal must name exactly the jobs that the deployment then holds or strands.
 """
 
+import contextlib
 import json
 import re
 import signal
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
+import leftovers
 import table
-from changes import Change, at_every_point
+from changes import Change, Part, at_every_point
 from database import Database
+from leftovers import Leftover
 from play import RowError
 from process import Worker
 
 POLL_SECONDS = 0.05
-# Their jobs fit the worker's 50 slots.
+# The seeds whose jobs share the worker's starts.
 ROUND = 8
 KEY = re.compile(r"[0-9a-f-]{36}")
 
 
 class Deployments:
-    def __init__(self, database: Database, worker: Worker, patience: float) -> None:
+    def __init__(self, database: Database, worker: Worker, patience: float, language: str) -> None:
         self._database, self._worker, self._patience = database, worker, patience
+        self._leftovers = leftovers.for_language(language)
         self._failed: set[str] = set()
 
     def run(self, count: int) -> int:
         """Changes as many programs at each point, and returns how many trials have failed."""
         for first in range(0, count, ROUND):
             seeds = range(first, min(first + ROUND, count))
-            self._play_silent(at_every_point(seeds, is_declared=False))
+            left = self._leftovers if first == 0 else []
+            self._play_silent(at_every_point(seeds, is_declared=False), left)
             self._play_declared(at_every_point(seeds, is_declared=True))
 
         self._play_continued_rollback()
         return len(self._failed)
 
-    def _play_silent(self, changes: list[Change]) -> None:
+    def _play_silent(self, changes: list[Change], left: list[Leftover]) -> None:
         """The new code keeps its version and says nothing. The old code then comes back."""
+        if left:
+            self._database.declare(leftovers.OLDER_APP)
         self._run_to_points(changes)
-        predicted = self._rehearse(changes, "new", version=1)
+
+        with self._leaving(left):
+            affected = self._rehearse(changes, "new", version=1)
+        runs = {change: self._runs(change) for change in changes}
 
         self._deploy(changes, version=1)
+        asleep = {change.name for change in changes if change.is_stranded()}
         self._wait(
             "jobs neither end nor stop",
-            lambda: not self._unfinished(changes) - self._database.held(),
+            lambda: (
+                self._unfinished(changes) <= asleep | self._database.held()
+                and self._database.rests(but=[])
+            ),
         )
-        held = self._database.held()
+
+        held, unfinished = self._database.held(), self._unfinished(changes)
         for change in changes:
+            is_predicted = self._database.id_of(change.name) in affected
+            self._expect(change, "predicted", is_predicted, change.name in unfinished)
             self._expect(change, "held", change.name in held, change.differs())
-            would_differ = change.differs(still_waits=True)
-            self._expect(change, "predicted", change.name in predicted, would_differ)
-            rest = [] if change.differs() else change.new
+            self._expect(change, "asleep", self._runs(change) == runs[change], change.is_stranded())
+            rest = [] if change.stops() else change.new
             self._expect(change, "effects", self._effects(change), change.effects(rest))
+        self._check_leftovers(left, affected)
 
         self._restart("old", version=1)
+        for change in filter(Change.is_stranded, changes):
+            self._end_wait(change, change.old)
         self._finish(changes)
-        for change in filter(Change.differs, changes):
+        for change in filter(Change.stops, changes):
             self._expect(change, "mended", self._effects(change), change.effects(change.old))
 
     def _play_declared(self, changes: list[Change]) -> None:
         """Version 2 says what it changes. It is rolled back, and deployed again."""
         self._run_to_points(changes)
-        predicted = self._rehearse(changes, "new", version=2)
+        affected = self._rehearse(changes, "new", version=2)
 
         self._deploy(changes, version=2)
         self._wait(
             "jobs do not go on", lambda: all(self._waits_in(each) == "last" for each in changes)
         )
-        runs = {change: len(self._worker.reports(change.name, "runs")) for change in changes}
+        runs = {change: self._runs(change) for change in changes}
         too_new = self._rehearse(changes, "old", version=1)
+        # They are all one finding, which names five.
+        named = [each for each in changes if self._database.id_of(each.name) in too_new]
 
         self._restart("old", version=1)
         for _ in range(5):
@@ -79,11 +100,10 @@ class Deployments:
         names = {change.name for change in changes}
         self._wait("jobs are not held after a rollback", lambda: self._database.held() >= names)
         for change in changes:
-            self._expect(change, "predicted", change.name in predicted, wanted=False)
-            self._expect(change, "predicted rollback", change.name in too_new, wanted=True)
-            self._expect(
-                change, "runs", len(self._worker.reports(change.name, "runs")), runs[change]
-            )
+            is_predicted = self._database.id_of(change.name) in affected
+            self._expect(change, "predicted", is_predicted, wanted=False)
+            self._expect(change, "named for the rollback", len(named), min(5, len(changes)))
+            self._expect(change, "runs", self._runs(change), runs[change])
 
         self._restart("new", version=2)
         self._finish(changes)
@@ -133,20 +153,50 @@ class Deployments:
             for change in changes:
                 payload = {"name": change.name, "does": table.script(change.does(), str)}
                 self._database.enqueue(payload, "null", {"kind": "test.job"})
-                for wait in change.waits():
-                    if wait != change.open:
-                        self._database.signal(change.name, json.dumps(wait.identity))
+                for event in sorted(change.early_events()):
+                    self._database.signal(change.name, *event)
 
         def is_at_point(change: Change) -> bool:
             if change.open:
-                return self._waits_in(change) == change.open.name
+                return str(self._waits_in(change)).endswith(change.open.name)
             return self._database.due_in_hours(change.name) == 1
 
         self._wait("jobs do not reach their points", lambda: all(map(is_at_point, changes)))
         self._wait("jobs do not rest", lambda: self._database.rests(but=[]))
 
-    def _rehearse(self, changes: list[Change], code: str, version: int) -> set[str]:
-        """Returns the jobs that the rehearsal names."""
+    @contextlib.contextmanager
+    def _leaving(self, left: list[Leftover]) -> Iterator[None]:
+        """Sends work that the running worker does not take. The caller stops that worker."""
+        with contextlib.ExitStack() as pauses:
+            for subscription in ("test.deliveries", "test.batches") if left else ():
+                pauses.enter_context(self._database.paused(subscription))
+
+            for each in left:
+                each.send(self._database)
+            waiting = dict.fromkeys(left, ("pending", 0))
+            self._wait("events get no deliveries", lambda: self._ends(left) == waiting)
+            yield
+
+    def _check_leftovers(self, left: list[Leftover], affected: set[int]) -> None:
+        """Compares the rehearsal with the deployment, and cancels what that has stranded."""
+        ends = {each: each.end() for each in left}
+        self._wait("jobs without steps do not run", lambda: self._ends(left) == ends)
+
+        for each, (state, _) in ends.items():
+            is_stranded = state != "completed"
+            if (self._database.id_of(each.name) in affected) != is_stranded:
+                self._failed.add(each.name)
+                print(f"FAILED {each.name}: is {state}, but the rehearsal said otherwise")
+            if is_stranded:
+                self._database.cancel(each.name)
+
+    def _ends(self, left: list[Leftover]) -> dict[Leftover, tuple[str, int]]:
+        self._database.forget_deliveries()
+        statuses = {each: self._database.status(each.name) for each in left}
+        return {each: (seen["state"], seen.get("attempt", 0)) for each, seen in statuses.items()}
+
+    def _rehearse(self, changes: list[Change], code: str, version: int) -> set[int]:
+        """Returns the ids of the jobs that the rehearsal names."""
         self._stop()
         before = self._database.records(), list(map(self._effects, changes))
 
@@ -157,19 +207,18 @@ class Deployments:
         if before != (self._database.records(), list(map(self._effects, changes))):
             raise RowError("the rehearsal has run a step, or changed a job")
 
-        affected = reports.pop()
-        named = {each.name for each in changes if self._database.id_of(each.name) in affected}
-        if code == "old":
-            # They are all one finding, which names five.
-            return {each.name for each in changes if len(named) == min(5, len(changes))}
-        return named
+        return set(reports.pop())
 
     def _deploy(self, changes: list[Change], version: int) -> None:
         self._database.pass_a_day()
-        for change in changes:
-            if change.open and change.open.kind == "wait":
-                self._database.signal(change.name, json.dumps(change.open.identity))
+        # The events that should wake nobody come first, so they have passed when the others have.
+        for change in sorted(changes, key=Change.is_stranded, reverse=True):
+            self._end_wait(change, change.new)
         self._restart("new", version=version)
+
+    def _end_wait(self, change: Change, code: list[Part]) -> None:
+        if event := change.awaited_event(code):
+            self._database.signal(change.name, *event)
 
     def _finish(self, changes: list[Change]) -> None:
         self._wait("jobs do not end", lambda: not self._database.unfinished())
@@ -194,11 +243,15 @@ class Deployments:
         while not is_done():
             self._worker.read_reports()
             if time.monotonic() > deadline:
-                raise RowError(f"{problem}; held: {sorted(self._database.held())}")
+                held, unfinished = sorted(self._database.held()), self._database.unfinished()
+                raise RowError(f"{problem}; held: {held}; unfinished: {unfinished}")
             time.sleep(POLL_SECONDS)
 
     def _unfinished(self, changes: list[Change]) -> set[str]:
         return {change.name for change in changes}.intersection(self._database.unfinished())
+
+    def _runs(self, change: Change) -> int:
+        return len(self._worker.reports(change.name, "runs"))
 
     def _waits_in(self, change: Change) -> object:
         return self._database.status(change.name)["waits_in"]
@@ -207,11 +260,11 @@ class Deployments:
         own = self._worker.reports(change.name, "effects")
         effects = Counter(effect for effect in own if not KEY.fullmatch(effect))
         for child in change.children():
-            effects.update(child.identity for _ in self._worker.reports(child.identity, "effects"))
+            effects.update(child for _ in self._worker.reports(child, "effects"))
         return effects
 
     def _expect(self, change: Change, what: str, seen: object, wanted: object) -> None:
         if seen != wanted:
             self._failed.add(change.name)
-            print(f"FAILED {change.name}, {change.way}: {what}: expected {wanted}, saw {seen}")
+            print(f"FAILED {change.name}: {what}: expected {wanted}, saw {seen}")
             print(f"  {json.dumps(change.does())}")

@@ -7,7 +7,8 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 
 import table
@@ -19,6 +20,8 @@ from trials import Trials
 
 POLL_SECONDS = 0.1
 LOG_BYTES_SHOWN = 4000
+
+Runner = Callable[[Database, Worker, float], Trials | Deployments]
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -119,9 +122,7 @@ def run_rows(rows: list[table.Row], command: list[str], patience: float) -> int:
     return failures
 
 
-def run_programs(
-    runner: type[Trials | Deployments], count: int, command: list[str], patience: float
-) -> int:
+def run_programs(runner: Runner, count: int, command: list[str], patience: float) -> int:
     with temporary_database() as database, tempfile.TemporaryDirectory() as folder:
         worker = Worker(command, Path(folder))
         try:
@@ -146,7 +147,8 @@ def show_log(worker: Worker) -> None:
 def main() -> int:
     arguments = parse_arguments()
     if count := arguments.programs or arguments.changes:
-        runner = Trials if arguments.programs else Deployments
+        deployments = partial(Deployments, language=arguments.language)
+        runner: Runner = Trials if arguments.programs else deployments
         return 1 if run_programs(runner, count, arguments.command, arguments.patience) else 0
 
     chosen = [row for row in table.load() if arguments.only in row.rule]
