@@ -1,5 +1,5 @@
 //! Lets one query read the jobs of schemas with and without batches, and tells whether a schema has
-//! steps, schedules, moves of tenants, pipelining and streams.
+//! steps, schedules, timers, moves of tenants, pipelining and streams.
 
 use crate::database::fill;
 use crate::{Database, Error};
@@ -11,6 +11,7 @@ const HAS_SCHEDULES: &str = include_str!("../sql/has_schedules.sql");
 const HAS_STEPS: &str = include_str!("../sql/has_steps.sql");
 const HAS_STEP_KINDS: &str = include_str!("../sql/has_step_kinds.sql");
 const HAS_STREAMS: &str = include_str!("../sql/has_streams.sql");
+const HAS_TIMERS: &str = include_str!("../sql/has_timers.sql");
 const HEARS: &str = include_str!("../sql/hears.sql");
 const GROUP_EVENTS: &str = include_str!("../sql/group_events.sql");
 const EACH_JOB: &str = include_str!("../sql/each_job.sql");
@@ -32,6 +33,7 @@ pub(crate) struct Layout {
     pub(crate) has_schedules: bool,
     pub(crate) has_steps: bool,
     pub(crate) has_streams: bool,
+    pub(crate) has_timers: bool,
     has_step_kinds: bool,
 }
 
@@ -44,6 +46,7 @@ impl Layout {
             has_schedules: !database.query(HAS_SCHEDULES, &[]).await?.is_empty(),
             has_steps: !database.query(HAS_STEPS, &[]).await?.is_empty(),
             has_streams: !database.query(HAS_STREAMS, &[]).await?.is_empty(),
+            has_timers: !database.query(HAS_TIMERS, &[]).await?.is_empty(),
             has_step_kinds: !database.query(HAS_STEP_KINDS, &[]).await?.is_empty(),
         })
     }

@@ -11,6 +11,10 @@ use crate::{Database, Error, Finding, Moment, Report, Rule, Source};
 const BOUNDS: &str = include_str!("../sql/bounds.sql");
 const SUMMARY: &str = include_str!("../sql/summary.sql");
 const TIMELINE: &str = include_str!("../sql/timeline.sql");
+const TIMERS: &str = include_str!("../sql/timers.sql");
+
+/// The settings under which a timer turns a primary key into text.
+const KEY_FORMATS: &str = include_str!("../sql/key_formats.sql");
 
 macro_rules! checks {
     ($($rule:ident $file:literal $subject:literal,)*) => {
@@ -69,6 +73,11 @@ const SCHEDULE_CHECKS: [(Rule, &str, &str); 3] = checks![
     Duplicate "tick_is_single" "that no tick of a schedule has two jobs",
     Lost "log_is_whole" "that no log lacks an entry",
     Stuck "clock_is_followed" "that schedules tick and jobs expire",
+];
+
+/// The further checks of a schema with timers, besides those of each timer's table.
+const TIMER_CHECKS: [(Rule, &str, &str); 1] = checks![
+    Duplicate "timer_job_is_single" "that no row has two jobs of its timer",
 ];
 
 /// The further checks of a schema with moves of tenants.
@@ -130,28 +139,53 @@ impl Database<'_> {
         let further = further.chain(STEP_CHECKS.into_iter().filter(|_| layout.has_steps));
         let further = further.chain(SCHEDULE_CHECKS.into_iter().filter(|_| layout.has_schedules));
         let further = further.chain(MOVE_CHECKS.into_iter().filter(|_| layout.has_moves));
+        let further = further.chain(TIMER_CHECKS.into_iter().filter(|_| layout.has_timers));
 
         for (rule, subject, cases) in CHECKS.into_iter().chain(further) {
-            match self.check_table(layout, rule, cases, &values, &mut report).await {
-                Err(Error::Database(error)) if error.as_db_error().is_some() => {
-                    report.not_checked.push(format!("{subject}: {}", Error::Database(error)));
-                    report.failed_checks += 1;
-                }
-                other => other?,
-            }
+            let query = SUMMARY.replace("{cases}", &layout.fill(cases));
+            let outcome = self.check_table(layout, rule, &query, &values, &mut report).await;
+            note_refusal(outcome, subject, &mut report)?;
+        }
+
+        if layout.has_timers {
+            let outcome = self.check_timers(layout, &mut report).await;
+            note_refusal(outcome, "the rows of timers", &mut report)?;
         }
         Ok(report)
+    }
+
+    /// Checks that the time of each row has had a job. The tables are the application's, so one
+    /// that cannot be read is listed, but does not fail the check.
+    async fn check_timers(&self, layout: Layout, report: &mut Report) -> Result<(), Error> {
+        let query = [KEY_FORMATS, SUMMARY].concat();
+        let shown = FINDINGS_MAX.to_string();
+
+        for timer in self.read(&[KEY_FORMATS, TIMERS].concat(), &[]).await? {
+            let values = [("cases", text(&timer, 2)), ("shown", &shown)];
+            let obstacle = match text(&timer, 1) {
+                "" => match self.check_table(layout, Rule::Lost, &query, &values, report).await {
+                    Ok(()) => continue,
+                    Err(error) if is_refusal(&error) => error.to_string(),
+                    Err(error) => return Err(error),
+                },
+                obstacle => obstacle.to_owned(),
+            };
+
+            let kind = text(&timer, 0);
+            report.not_checked.push(format!("the rows of the timer of {kind}: {obstacle}"));
+        }
+        Ok(())
     }
 
     async fn check_table(
         &self,
         layout: Layout,
         rule: Rule,
-        cases: &str,
+        query: &str,
         values: &[(&str, &str)],
         report: &mut Report,
     ) -> Result<(), Error> {
-        let rows = self.read(&SUMMARY.replace("{cases}", &layout.fill(cases)), values).await?;
+        let rows = self.read(query, values).await?;
         if let Some(row) = rows.first() {
             let total = report.total(rule, Source::Tables);
             total.cases += number(row, 0)?.unsigned_abs();
@@ -178,5 +212,26 @@ impl Database<'_> {
             })
         };
         rows.iter().map(moment).collect()
+    }
+}
+
+/// Returns whether the server has refused or ended a query, and is still there for the next.
+fn is_refusal(error: &Error) -> bool {
+    matches!(error, Error::Database(error) if error.as_db_error().is_some())
+}
+
+/// Counts a check that the server has refused as failed, and passes on any other error.
+fn note_refusal(
+    outcome: Result<(), Error>,
+    subject: &str,
+    report: &mut Report,
+) -> Result<(), Error> {
+    match outcome {
+        Err(error) if is_refusal(&error) => {
+            report.not_checked.push(format!("{subject}: {error}"));
+            report.failed_checks += 1;
+            Ok(())
+        }
+        other => other,
     }
 }

@@ -70,6 +70,8 @@ named! {
         Logins,
         /// Snapshots of watched tables beside writers. Runs only if named.
         Snapshots,
+        /// A timer and schedules, beside writers, migrations and repairs. Runs only if named.
+        Timers,
     }
 }
 
@@ -175,7 +177,7 @@ impl Load {
     pub(crate) fn is_usual(self) -> bool {
         !self.tests_handlers()
             && !self.needs_fleet()
-            && !matches!(self, Self::Sources | Self::Logins | Self::Snapshots)
+            && !matches!(self, Self::Sources | Self::Logins | Self::Snapshots | Self::Timers)
     }
 
     /// Returns whether the load works in databases besides the main one. Its jobs stay out of the

@@ -16,6 +16,7 @@ pub(crate) mod replays;
 mod snapshots;
 pub(crate) mod sources;
 mod steps;
+mod timers;
 mod twins;
 mod webhooks;
 
@@ -99,6 +100,9 @@ async fn prepare_loads(world: &Rc<World>) -> Result {
     if world.plan.has(Load::Snapshots) {
         snapshots::set_up(world).await?;
     }
+    if world.plan.has(Load::Timers) {
+        timers::set_up(world).await?;
+    }
 
     // The databases of a fleet come last, because they join with the declarations above.
     if world.plan.has_fleet() {
@@ -140,6 +144,9 @@ pub(crate) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
     if world.plan.has(Load::Snapshots) {
         tasks.extend(snapshots::start(world));
     }
+    if world.plan.has(Load::Timers) {
+        tasks.extend(timers::start(world));
+    }
 
     tasks
 }
@@ -156,6 +163,7 @@ pub(crate) async fn judge(world: &World, client: &Client) -> Result {
             Load::Fleet => fleet::judge(world).await?,
             Load::Sources => sources::judge(world, client).await?,
             Load::Snapshots => snapshots::judge(world, client).await?,
+            Load::Timers => timers::judge(world, client).await?,
             _ => {}
         }
     }

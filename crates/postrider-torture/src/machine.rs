@@ -22,6 +22,8 @@ pub(crate) struct Program {
     has_fleet: bool,
     /// Whether it has sources, and so also logins and snapshots.
     has_sources: bool,
+    /// Whether its timers remember the times that have had a job.
+    has_timer_memory: bool,
     /// Whether its schema can repair a move, and move triggers to a table's copy.
     repairs: bool,
 }
@@ -68,6 +70,9 @@ impl Machine {
             let create = output_of(sandbox.command(&path).args(create)).await;
             let has_pipelining = create.is_ok_and(|text| text.contains("--pipelined"));
 
+            let set = output_of(sandbox.command(&path).args(["timers", "set", "--help"])).await;
+            let has_timer_memory = set.is_ok_and(|text| text.contains("--expires-after"));
+
             programs.push(Program {
                 path,
                 has_worker,
@@ -78,6 +83,7 @@ impl Machine {
                 has_interpreter,
                 has_fleet,
                 has_sources,
+                has_timer_memory,
                 repairs,
             });
         }
@@ -120,6 +126,10 @@ impl Machine {
         let came_with_sources = matches!(load, Load::Sources | Load::Logins | Load::Snapshots);
         if came_with_sources && !self.programs.iter().all(|program| program.has_sources) {
             return Some("version 0.1.1 or later in every --program".into());
+        }
+
+        if load == Load::Timers && !self.programs.iter().all(|program| program.has_timer_memory) {
+            return Some("version 0.4.0 or later in every --program".into());
         }
 
         let came_with_replays = matches!(load, Load::Adoptions | Load::LeastPrivileges);

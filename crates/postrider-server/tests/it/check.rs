@@ -4,6 +4,7 @@ mod batches;
 mod moves;
 mod schedules;
 mod steps;
+mod timers;
 
 use nix::sys::signal::Signal;
 use postrider_testkit::{Pooler, TestDatabase, TestServer};

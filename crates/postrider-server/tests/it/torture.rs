@@ -16,13 +16,14 @@ use tokio::process::Command;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_postrider");
 
 /// Loads, and the rules of their own that a run must have checked.
-const RULES: [(&str, &[&str]); 6] = [
+const RULES: [(&str, &[&str]); 7] = [
     ("steps", &["step", "wait", "group"]),
     ("moves", &["twins", "database"]),
     ("fleet", &["fleet", "join", "database"]),
     ("sources", &["source", "forgery"]),
     ("logins", &["login"]),
     ("snapshots", &["snapshot"]),
+    ("timers", &["timer"]),
 ];
 
 /// The working and temporary directory of a run. Its name is short, to leave room for sockets.

@@ -33,18 +33,23 @@ async fn the_loads_that_run_only_if_named_survive_faults() {
     }
 }
 
-/// Cancels a moved tenant's jobs, drops events of the late database and of one source, and takes no
-/// snapshot.
+/// Cancels a moved tenant's jobs, drops events of the late database and of one source, takes no
+/// snapshot, and repairs no timer.
 const LOSES_WORK: &str = r#"case "$*" in
     *--switched) "$REAL" "$@" && exec "$REAL" jobs bulk cancel --tenant mover --in-database "$5" ;;
     *'create fleet-ordered'*) set -- "$@" --filter '$.tenant != "north"' ;;
     *'create incoming'*) set -- "$@" --filter '$.type starts with "incoming.github"' ;;
     *--snapshot) set -- "$1" "$2" "$3" "$4" --include new ;;
+    'rewatch torture.appointment' | 'timers set'*--before*) exit ;;
 esac"#;
 
 /// Loads, lines of shell that break the program for them, and the rules that must notice.
 const BREAKAGES: [(&str, &str, &[&str]); 3] = [
-    ("moves,fleet,sources,snapshots", LOSES_WORK, &["twins", "lost", "source", "snapshot"]),
+    (
+        "moves,fleet,sources,snapshots,timers",
+        LOSES_WORK,
+        &["twins", "lost", "source", "snapshot", "timer"],
+    ),
     ("sources", r#"[ "$1 $2" = 'sources create' ] && set -- "$@" --tolerance 1d"#, &["source"]),
     (
         "logins",

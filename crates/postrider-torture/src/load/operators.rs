@@ -140,6 +140,9 @@ pub(crate) async fn finish(world: &World) -> Result {
     if world.plan.has(Load::Snapshots) {
         super::snapshots::finish(world).await?;
     }
+    if world.plan.has(Load::Timers) {
+        super::timers::finish(world).await?;
+    }
 
     super::replays::backfill(world).await
 }
