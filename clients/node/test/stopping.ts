@@ -98,7 +98,8 @@ export async function testStops(t: TestContext): Promise<void> {
     worker.child.kill("SIGTERM");
 
     await worker.ends();
-    assert.equal(await fate(id, "pending"), "0");
+    // The job gets an error too if the engine notices the exit before the worker's last answer.
+    assert.match(await fate(id, "pending"), /^0( .*the attempt does not count)?$/);
     await db.query("select cancel_job($1)", [id]);
   });
 

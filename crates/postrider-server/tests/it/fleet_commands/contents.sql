@@ -16,7 +16,7 @@ begin
             select to_jsonb(s.name) from postrider.subscription s where to_jsonb(s.id) = c.value)
           -- Of ids, times, keys and counters of changes, only their presence counts.
           when a.atttypid in ('timestamptz'::regtype, 'bytea'::regtype, 'uuid'::regtype)
-            or c.key in ('id', 'periodic_id', 'created_routing_version')
+            or c.key in ('id', 'periodic_id', 'table_oid', 'created_routing_version')
             or (%1$L, c.key) = ('routing', 'version') then to_jsonb(c.value <> 'null')
           else c.value end)
         from jsonb_each(to_jsonb(t)) c join pg_attribute a on a.attrelid = t.tableoid and a.attname = c.key
