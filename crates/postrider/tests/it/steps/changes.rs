@@ -98,7 +98,7 @@ async fn an_operator_lets_a_held_job_go_on() {
     assert_eq!(fixture.count("select count(*) from job where due_at <= now()").await, 1);
 
     assert_eq!(fixture.strictly(NOTHING, 1, ships_only).await, r#"completed 1 "done""#);
-    let allowed = "version 1 may skip `charge` and run `ship`";
+    let allowed = "version 1 may skip `charge` and run `rest`";
     assert_eq!(fixture.record_of_job().await, ["charge", "rest", "ship", allowed]);
 }
 

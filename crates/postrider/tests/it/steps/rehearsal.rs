@@ -88,8 +88,7 @@ async fn a_wait_that_has_moved_before_a_stored_step_is_no_difference() {
     async fn pause(job: &Job<Value>) -> Result<bool, postrider::HandlerError> {
         let steps = job.steps();
         match job.id() {
-            1 => steps.sleep("pause", 100 * HOUR).await.map(|()| true),
-            2 => match steps.wait("pause", payment("a", "x")).await? {
+            1 => match steps.wait("pause", payment("a", "x")).await? {
                 Some(event) => Ok(event.data::<Paid>().map(|_| true)?),
                 None => Ok(false),
             },
@@ -105,13 +104,12 @@ async fn a_wait_that_has_moved_before_a_stored_step_is_no_difference() {
     }
 
     let fixture = declared().await;
-    let begin =
-        r#"select enqueue('k'), enqueue('k'), enqueue('k'), record('a', 'y', '{"amount": 1}')"#;
+    let begin = r#"select enqueue('k'), enqueue('k'), record('a', 'y', '{"amount": 1}')"#;
     fixture.after(begin, old).await;
 
     assert_eq!(rehearsed(fixture.worker(kind(), moved)).await, (true, vec![]));
     assert_eq!(
-        fixture.strictly("select advance_time('5 days')", 1, moved).await,
+        fixture.strictly(r#"select record('a', 'x', '{"amount": 1}')"#, 1, moved).await,
         r#"completed 1 "done""#
     );
 }
@@ -119,18 +117,36 @@ async fn a_wait_that_has_moved_before_a_stored_step_is_no_difference() {
 #[tokio::test]
 async fn a_step_that_is_lost_before_a_wait_is_found_by_running_past_it_once() {
     static PASSED: AtomicUsize = AtomicUsize::new(0);
+    async fn pay(job: &Job<Value>) -> Output {
+        Ok(json!(job.steps().wait("payment", payment("a", "x")).await?.is_some()))
+    }
+    async fn old(job: Job<Value>) -> Output {
+        steps(&job, &["charge"]).await?;
+        pay(&job).await
+    }
     async fn without_charge(job: Job<Value>) -> Output {
-        steps(&job, &["rest"]).await?;
+        pay(&job).await?;
         PASSED.fetch_add(1, Ordering::Relaxed);
         Ok(Value::Null)
     }
     let fixture = declared().await;
-    fixture.after("select enqueue('k') from generate_series(1, 3)", super::changes::charges).await;
+    fixture.after("select enqueue('k') from generate_series(1, 3)", old).await;
 
-    let line = "k: 3 jobs would skip `charge` and run `rest` (jobs 1, 2, 3)";
+    let line = "k: 3 jobs would skip `charge` and run `payment` (jobs 1, 2, 3)";
     assert_eq!(rehearsed(fixture.worker(kind(), without_charge)).await, (false, vec![line.into()]));
     assert_eq!(PASSED.load(Ordering::Relaxed), 1);
-    assert_eq!(fixture.strictly(A_DAY, 1, without_charge).await, "pending 0");
+    assert_eq!(fixture.strictly("select record('a', 'x')", 1, without_charge).await, "pending 0");
+}
+
+#[tokio::test]
+async fn a_sleep_that_has_moved_before_a_stored_step_is_reported_and_holds_its_job() {
+    let moved = |job| async move { steps(&job, &["rest", "charge"]).await };
+    let fixture = declared().await;
+    fixture.after(ENQUEUE, super::changes::charges).await;
+
+    let line = "k: 1 job would skip `charge` and run `rest` (job 1)";
+    assert_eq!(rehearsed(fixture.worker(kind(), moved)).await, (false, vec![line.into()]));
+    assert_eq!(fixture.strictly(A_DAY, 1, moved).await, "pending 0");
 }
 
 #[tokio::test]

@@ -60,7 +60,7 @@ struct Judge<'a, C> {
 
 /// Answers a handler's requests until its run is over.
 pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller) {
-    let turns = Turns::new(run.host, run.is_rehearsal);
+    let turns = Turns::new(run.host);
     let blocks = run.stops_at_difference || run.is_rehearsal;
     let calls = Calls::new(Record::new(run.version, blocks, run.began, run.policy.timeout));
     let mut judge = Judge {

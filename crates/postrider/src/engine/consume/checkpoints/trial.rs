@@ -60,7 +60,11 @@ impl Trial {
             return;
         };
 
-        findings.has_met_wait = true;
+        // Only a run can end a sleep or a condition, and that is held before it begins one.
+        findings.has_met_wait |= matches!(
+            stored.awaited,
+            Awaited::Children | Awaited::Events { is_condition: false, .. }
+        );
         if !stored.is_due && !awaited.as_ref().is_some_and(|it| it.is_same_as(&stored.awaited)) {
             let (old, new) = stored.awaited.contrasted_with(awaited.as_ref());
             let action = format!("go on waiting in `{name}` for {old}, while the code {new}");
@@ -74,7 +78,7 @@ impl Trial {
         }
     }
 
-    /// Whether the run has come to a wait in which its job is asleep.
+    /// Whether the run has come to a wait of its job that will be over before the next run.
     pub(in super::super) fn has_met_wait(&self) -> bool {
         self.findings().has_met_wait
     }

@@ -49,7 +49,6 @@ enum Calm {
 
 pub(super) struct Turns {
     host: Host,
-    is_rehearsal: bool,
     calm: Calm,
     /// What the answer to the open probe will show.
     probe: Option<Calm>,
@@ -58,8 +57,8 @@ pub(super) struct Turns {
 }
 
 impl Turns {
-    pub(super) fn new(host: Host, is_rehearsal: bool) -> Self {
-        Self { host, is_rehearsal, calm: Calm::Unknown, probe: None, has_returned: false }
+    pub(super) fn new(host: Host) -> Self {
+        Self { host, calm: Calm::Unknown, probe: None, has_returned: false }
     }
 
     /// Whether the handler orders its own calls.
@@ -103,7 +102,7 @@ impl Turns {
 
             if let Some(deadline) = self.catching_up_until(calls) {
                 if deadline <= Instant::now() {
-                    return self.after(Calm::AfterAll, self.last_resort(calls));
+                    return self.after(Calm::AfterAll, Turn::Differ);
                 }
             } else if calls.open.iter().any(Call::is_waiting) {
                 return self.after(Calm::AfterAll, Turn::Suspend);
@@ -114,16 +113,6 @@ impl Turns {
 
         let (call, at) = calls.next_review()?;
         (at <= Instant::now()).then(|| Turn::Review(call.name.clone(), None))
-    }
-
-    /// Returns the turn of a run that does not catch up. The code may have moved a stored wait
-    /// forward, and ask for the rest behind it. A rehearsal has a run of its own for that.
-    fn last_resort(&self, calls: &Calls) -> Turn {
-        let is_moved_wait = |call: &&Call| {
-            !self.is_rehearsal && calls.is_blocked(call) && calls.resumed.contains_key(&call.name)
-        };
-        let moved = calls.open.iter().find(is_moved_wait);
-        moved.map_or(Turn::Differ, |call| Turn::Begin(call.name.clone()))
     }
 
     /// Returns the turn of a decision, or of what may yet overturn it.
