@@ -6,7 +6,7 @@
 select t.kind, case
     when t.relation is null or t.time_type is null or t.ids is null then 'its table has changed'
     when k.id is null then 'its job kind is gone'
-    when s.finished_at is null or s.memory_form is null then 'it has not looked at every row yet'
+    when s.finished_at is null or s.memory_form is null then 'it has yet to look at every row'
     when not has_table_privilege(t.relation, 'select') or row_security_active(t.relation)
       then 'this role may not read its table'
     when exists (select from {schema}.tenant_move) and w.tenant <> '' then 'tenants have moved' end,

@@ -412,7 +412,7 @@ const FUNCTIONS_REVISION: i32 = 70;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xcf69_5891_9dac_abae;
+const FUNCTIONS_HASH: u64 = 0xc5d3_22d3_59fe_5fd4;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -106,7 +106,7 @@ begin
     set (timer_time, kept_until, tenant_hash)
       = (excluded.timer_time, excluded.kept_until, excluded.tenant_hash)
     where (u.timer_time, u.tenant_hash) is distinct from (excluded.timer_time, excluded.tenant_hash)
-      or u.kept_until is null;
+      or u.kept_until is null or due > now() and u.kept_until < excluded.kept_until;
 end
 $$;
 
@@ -425,17 +425,19 @@ declare
   due timestamptz := {schema}.timer_due_at(followed, shift);
   is_new boolean := not {schema}.timer_is_same_time(
     (former ->> 'time')::timestamptz, (followed ->> 'time')::timestamptz);
+  had_time boolean := former ->> 'time' is not null;
   served_by bigint;
   needs_job boolean;
 begin
   if not is_new and former - '{time,deadline}'::text[] = followed - '{time,deadline}'::text[] then
     return;
-  elsif due is not null and (former is null or not is_new) then
-    served_by := {schema}.timer_served_by(kind, coalesce(former, followed));
+  elsif due is not null and not (had_time and is_new) then
+    served_by := {schema}.timer_served_by(kind, case when had_time then former else followed end);
   end if;
 
-  -- A delete makes a timer forget its row. So this one is a copy: it was restored, or has moved here.
-  if former is null and served_by is not null then
+  -- A delete or a null makes a timer forget a row's time. So this one is a copy: it was restored, has
+  -- moved here, or fills a column that replaces the timer's.
+  if not had_time and served_by is not null then
     perform {schema}.timer_adjust(kind, followed, due, served_by);
     return;
   elsif is_new and {schema}.timer_has_expired(followed) then

@@ -20,24 +20,28 @@ create or replace function {schema}.timer_memory_form(w {schema}.watch, relation
   select jsonb_build_object(
     'kind', ({schema}.timer_kind({schema}.timer_kind_name(w))).id,
     'time_zone', w.timer -> 'time_zone',
-    'is_local', ({schema}.watch_type(relation, {schema}.watch_names(w, relation) ->> w.columns[1])).id
-      <> 'timestamptz'::regtype,
+    'time_type', format_type(
+      ({schema}.watch_type(relation, {schema}.watch_names(w, relation) ->> w.columns[1])).id, null),
     'key', array(
-      select case when t.id = any('{int2,int4,int8,text,varchar,uuid}'::regtype[]) then 'plain'
-        else format_type(t.id, null) end
+      select rank() over (order by a.attnum) || ' '
+        || case when t.id = any('{int2,int4,int8,text,varchar}'::regtype[]) then 'plain'
+          else format_type(t.id, null) end
       from unnest({schema}.watch_key(relation)) with ordinality k(name, place)
+      join pg_attribute a on a.attrelid = relation and a.attname = k.name
       cross join lateral {schema}.watch_type(relation, k.name) t order by k.place))
 $$;
 
 -- Returns whether other columns have become the primary key since a timer's triggers were made.
 create or replace function {schema}.timer_has_other_key(w {schema}.watch, relation regclass)
   returns boolean language sql stable as $$
-  select not {schema}.watch_key(relation)
-    <@ array(select n.value from jsonb_each_text({schema}.watch_names(w, relation)) n)
+  select not {schema}.watch_key(relation) <@ array(
+    select n.value from jsonb_each_text({schema}.watch_names(w, relation)) n
+    where n.key not in (
+      select c.label from {schema}.watch_altered_columns(w, relation) c where c.is_dropped))
 $$;
 
 -- Returns a timer's row of `watch_snapshot`, with the bounds that hold at this moment. Its form
--- `is_converted` if the time column has gained or lost its time zone since.
+-- has a `new_time_type` if the time column has got one since.
 create or replace function {schema}.timer_bounds(
   w {schema}.watch, relation regclass, out bounds {schema}.watch_snapshot)
   language plpgsql stable as $$
@@ -49,11 +53,11 @@ begin
   bounds.since := greatest(coalesce(bounds.since, passed), now() - {schema}.timer_expiry(w));
   bounds.forgotten_from := coalesce(bounds.forgotten_from, bounds.since);
   bounds.forgotten_until := greatest(bounds.forgotten_until, passed - interval '30 days',
-    case when bounds.memory_form - 'is_local' is distinct from form - 'is_local'
+    case when bounds.memory_form - 'time_type' is distinct from form - 'time_type'
         or {schema}.timer_has_other_key(w, relation)
       then now() - {schema}.timer_shift(w) end);
-  bounds.memory_form := bounds.memory_form
-    || jsonb_build_object('is_converted', bounds.memory_form -> 'is_local' <> form -> 'is_local');
+  bounds.memory_form := bounds.memory_form || jsonb_build_object(
+    'new_time_type', nullif(form -> 'time_type', bounds.memory_form -> 'time_type'));
 end
 $$;
 
@@ -94,6 +98,7 @@ declare
   -- A new type can round a time, and a new zone moves it by hours.
   tolerance interval := case when bounds.memory_form -> 'time_zone' <> w.timer -> 'time_zone'
     then '27 hours' else '1 second' end;
+  new_time_type text := bounds.memory_form ->> 'new_time_type';
   remembered timestamptz;
   is_waiting boolean;
 begin
@@ -118,8 +123,9 @@ begin
   verdict := case
     when has_time and {schema}.timer_is_near(remembered, row_time, tolerance) then 'served'
     -- PostgreSQL converts in the zone of the migration's session, which need not be the timer's.
-    when has_time and is_waiting is not true and bounds.memory_form -> 'is_converted' = 'true'
-      and {schema}.timer_is_zones_apart(remembered, row_time) then 'served'
+    when has_time and is_waiting is not true and new_time_type is not null
+      and case new_time_type when 'date' then {schema}.timer_is_near(remembered, row_time, '51 hours')
+        else {schema}.timer_is_zones_apart(remembered, row_time) end then 'served'
     when is_waiting then
       case when has_time and row_time >= bounds.since then 'outdated' else 'needless' end
     when has_time and row_time >= bounds.since and row_time >= arrival - {schema}.timer_shift(w)
@@ -184,25 +190,35 @@ create or replace function {schema}.timer_note_covered(w {schema}.watch, relatio
   where s.watch_id = w.id
 $$;
 
--- Returns those of some jobs whose rows are gone. A job that has had an attempt keeps its arguments
--- through a rename of the primary key, and then cannot be judged.
+-- Returns those of some jobs whose rows are gone, or have got a job in their place under another
+-- primary key. A job that has had an attempt keeps its arguments through a rename of that key, and
+-- then cannot be judged.
 create or replace function {schema}.timer_orphans(
   w {schema}.watch, relation regclass, ids bigint[], out orphans bigint[])
   language plpgsql stable as $$
 declare
   labels text[] := ({schema}.watch_key_labels(relation, {schema}.watch_names(w, relation))).labels;
   half integer := cardinality(ids) / 2;
+  finds_row text;
+  key_texts text;
 begin
+  select string_agg(format(k.compares, '=', format('(j.arguments ->> %L)', labels[k.place])), ' and '),
+      string_agg(format('format(''%%s'', new.%s)', k.name), ', ' order by k.place)
+    into finds_row, key_texts from {schema}.snapshot_key(relation) k;
+
   execute format($query$
     select array(
       select j.id from %1$s.job j
       where j.id = any($1) and %1$s.tenant_arrival(j.tenant) < 'infinity'
         and (j.arguments ?& $2 or not exists (select from %1$s.job_attempt a where a.job_id = j.id))
-        and (select true from %2$s new where %3$s limit 1) is null
-      order by j.id)$query$, {schema_literal}, relation,
-    (select string_agg(
-       format(k.compares, '=', format('(j.arguments ->> %L)', labels[k.place])), ' and ')
-     from {schema}.snapshot_key(relation) k))
+        and coalesce((
+          select j.attempt = 0 and exists (
+            select from %1$s.unique_key u
+            where u.hash = %1$s.unique_hash(to_jsonb(j.subscription_id),
+                %1$s.timer_identity(jsonb_build_object('ids', array[%4$s])))
+              and j.id <> all(u.job_id || u.earlier_job_ids))
+          from %2$s new where %3$s limit 1), true)
+      order by j.id)$query$, {schema_literal}, relation, finds_row, key_texts)
     into orphans using ids, labels;
 exception when data_exception then
   -- Some job's arguments do not fit the key's new type.
@@ -290,10 +306,10 @@ $$;
 
 -- Compares about `rows_max` rows with their jobs, and the next `rows_max` jobs with their rows, in
 -- one snapshot. `examples` are the keys of some that differ. All is null if the table cannot be
--- read.
+-- read. Unless the timer `has_memory`, it takes every time that has fallen due for served.
 create or replace function {schema}.timer_compare(watch_id integer, rows_max integer,
   out rows bigint, out is_whole boolean, out missing bigint, out overdue bigint,
-  out outdated bigint, out orphaned bigint, out examples text[])
+  out outdated bigint, out orphaned bigint, out examples text[], out has_memory boolean)
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set row_security = off set lock_timeout = '1s'
   set jit = off set timezone = 'UTC' set datestyle = 'ISO' set intervalstyle = 'postgres'
@@ -312,6 +328,8 @@ begin
     return;
   end if;
 
+  has_memory := exists (
+    select from {schema}.watch_snapshot s where s.watch_id = w.id and s.memory_form is not null);
   sample := {schema}.timer_sample(w, relation, least(rows_max, 100000));
   execute format($query$
     select count(*), count(*) filter (where v.fault = 'missing'),

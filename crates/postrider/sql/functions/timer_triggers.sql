@@ -18,8 +18,11 @@ begin
   value := format('(%s #>> ''{}'')', {schema}.watch_value(relation, time_column, row_name));
   return case
     when type = 'timestamptz'::regtype then value || '::timestamptz'
-    when type = any('{timestamp,date}'::regtype[]) then format('%s.instant_of(%s::timestamp, %L)',
-      {schema_literal}, value, w.timer ->> 'time_zone') end;
+    -- The last years of these types have no instant, and stand for never anyway.
+    when type = any('{timestamp,date}'::regtype[]) then format(
+      '%1$s.instant_of(%2$s_smaller(%3$s::%2$s, ''9999-01-01'')::timestamp, %4$L)', {schema_literal},
+      case type when 'date'::regtype then 'date' else 'timestamp' end, value,
+      w.timer ->> 'time_zone') end;
 end
 $$;
 

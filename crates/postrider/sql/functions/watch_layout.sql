@@ -64,6 +64,18 @@ begin
         select from unnest(kept.names) with ordinality k(name, place)
         where array_position(live.names, k.name) <> k.place) then
     numbers := live.numbers;
+
+    -- A column that had another name when its table was created may have replaced the watched one
+    -- before the dump. Its values must not get into the events of a watch that lists its columns.
+    if exists (select from {schema}.watch w
+        where w.id = watch_numbers.watch_id and w.timer is null and w.all_columns is not true) then
+      numbers := array(
+        select case when a.attname = kept.names[k.place] or not a.xmin = created.xmin then a.attnum end
+        from unnest(live.numbers) with ordinality k(number, place)
+        join pg_attribute a on a.attrelid = relation and a.attnum = k.number
+        join pg_attribute created on created.attrelid = relation and created.attname = 'ctid'
+        order by k.place);
+    end if;
   end if;
 
   return (

@@ -220,6 +220,8 @@ pub(crate) struct RowComparison {
     pub(crate) orphaned: i64,
     /// The keys of some of all those.
     pub(crate) examples: Vec<String>,
+    /// Whether the times that have fallen due could be judged too. Not so after version 0.3.0.
+    pub(crate) has_memory: bool,
 }
 
 impl RowComparison {

@@ -86,6 +86,7 @@ impl Store {
             outdated: row.try_get("outdated")?,
             orphaned: row.try_get("orphaned")?,
             examples: row.try_get::<_, Option<_>>("examples")?.unwrap_or_default(),
+            has_memory: row.try_get("has_memory")?,
         }))
     }
 

@@ -5,5 +5,5 @@
 --   :rows_max  integer
 --
 -- Always one row, whose `rows` is null if the table cannot be read.
-select c.rows, c.is_whole, c.missing, c.overdue, c.outdated, c.orphaned, c.examples
+select c.rows, c.is_whole, c.missing, c.overdue, c.outdated, c.orphaned, c.examples, c.has_memory
 from {schema}.timer_compare(:id, :rows_max) c

@@ -30,8 +30,8 @@ pub(super) async fn timers(admin: &Admin) -> Result<Vec<Finding>, Error> {
         findings.extend(of_code(report, &running));
 
         if report.covers_existing_rows() && !report.loses_changes {
-            let compared = admin.store.compare_timer(report.id, rows_max).await?;
-            let is_altered = admin.store.is_timer_altered(report.id).await?;
+            let compared = unless_denied(admin.store.compare_timer(report.id, rows_max).await)?;
+            let is_altered = unless_denied(admin.store.is_timer_altered(report.id).await)?;
             findings.extend(of_rows(report, compared.as_ref(), is_altered));
             comparisons.push(compared);
         }
@@ -41,6 +41,14 @@ pub(super) async fn timers(admin: &Admin) -> Result<Vec<Finding>, Error> {
         findings.push(healthy(&comparisons));
     }
     Ok(findings)
+}
+
+/// Takes a refusal for an empty answer, because the role `engine` may not look at a timer's rows.
+fn unless_denied<T: Default>(answer: Result<T, Error>) -> Result<T, Error> {
+    match answer {
+        Err(error) if error.sqlstate() == Some("42501") => Ok(T::default()),
+        other => other,
+    }
 }
 
 fn describe(report: &TimerReport) -> String {
@@ -95,12 +103,18 @@ fn of_rows(
 ) -> Option<Finding> {
     let timer = describe(report);
     let Some(compared) = compared.filter(|compared| compared.differences() > 0) else {
+        if compared.is_some_and(|compared| !compared.has_memory) {
+            let found = format!("{timer} cannot tell yet whether a past time has had its run");
+            return Some(Finding::warning(CHECK, found, rewatch(report)));
+        }
+
         let is_unsure = is_altered && !compared.is_some_and(|compared| compared.is_whole);
         let found = format!("{timer} has not looked at all rows since their columns were altered");
         return is_unsure.then(|| Finding::warning(CHECK, found, rewatch(report)));
     };
 
-    let RowComparison { rows, is_whole, missing, overdue, outdated, orphaned, examples } = compared;
+    let RowComparison { rows, is_whole, missing, overdue, outdated, orphaned, examples, .. } =
+        compared;
     let counts = [
         (missing, "row has no job", "rows have no job"),
         (outdated, "job does not fit its row", "jobs do not fit their rows"),

@@ -19,6 +19,15 @@ async fn finding(fixture: &Fixture) -> Finding {
 }
 
 #[tokio::test]
+async fn a_date_at_the_end_of_the_calendar_hides_no_missed_row() {
+    let table = "create table public.t (id int primary key, at date)";
+    let fixture = with_kind(&format!("{table}; select postrider.set_timer('k', 't', 'at')")).await;
+    fixture.sql(&unseen("insert into t values (1, '5874897-01-01'), (2, '2090-01-01')")).await;
+
+    assert!(finding(&fixture).await.found.ends_with("1 row has no job, such as t:2"));
+}
+
+#[tokio::test]
 async fn what_has_changed_behind_the_triggers_is_reported_and_mended() {
     let fixture = timed().await;
     let rows = "insert into t select n, '2090-01-02Z' from generate_series(1, 4) n;

@@ -78,7 +78,8 @@ async fn a_timer_of_the_previous_release_repeats_no_run_that_it_has_forgotten() 
          update postrider.watch_snapshot set memory_form = null"
     );
     fixture.sql(&released).await;
-    assert_eq!(fixture.found_by("timers").await, ["1 timer follows every row of its table"]);
+    let unsure = "timer of k on t cannot tell yet whether a past time has had its run";
+    assert_eq!(fixture.found_by("timers").await, [unsure]);
 
     let sooner = SET.replace("1 day", "1 minute");
     assert_follows(&fixture, &[(&sooner, &["t:2 a 2090-01-01"])]).await;
@@ -195,6 +196,37 @@ async fn a_column_that_is_converted_in_another_zone_repeats_no_run() {
 
     let convert = "alter table t alter at type timestamptz using at at time zone 'America/Denver'";
     assert_follows(&fixture, &[(&format!("{convert}; {set}"), &["t:2  2090-01-02"])]).await;
+}
+
+#[tokio::test]
+async fn another_key_or_time_column_repeats_no_run_and_leaves_each_row_one_job() {
+    let table = "create table public.t (id int, org int, at timestamp, primary key (org, id))";
+    let set = "select postrider.set_timer('k', 't', 'at', '2 days', key => 't')";
+    let rows = "insert into t values (1, 2, now() + '30 hours'), (3, 4, '2090-01-03 10:00')";
+
+    for change in [
+        "alter table t drop constraint t_pkey, add primary key (id)",
+        "alter table t drop constraint t_pkey, add primary key (id, org)",
+        "alter table t drop org, drop id, add org serial, add id serial, add primary key (org, id)",
+        "alter table t alter at type date",
+        "alter table t add copy timestamp; update t set copy = at;
+         alter table t drop at, add at timestamp; update t set at = copy",
+    ] {
+        let fixture = with_kind(&format!("{table}; {set}; {rows}; {RUN}")).await;
+        fixture.sql(change).await;
+        fixture.admin().await.rewatch("t", None).await.unwrap();
+        assert_eq!(fixture.texts(WAITING).await, ["t  2090-01-01"], "after {change}");
+    }
+}
+
+#[tokio::test]
+async fn a_longer_delay_makes_a_timer_remember_longer() {
+    let fixture = timed().await;
+    let later = "select postrider.set_timer('k', 't', 'at', after => '40 days')";
+    fixture.sql(&format!("{SOON}; {RUN}; {later}")).await;
+
+    let kept = "select count(*) from postrider.unique_key where kept_until > now() + '70 days'";
+    assert_eq!(fixture.count(kept).await, 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
