@@ -35,13 +35,13 @@
 	</modules>
 
 	<properties>
-		<maven.compiler.release>17</maven.compiler.release>
+		<maven.compiler.release>25</maven.compiler.release>
 		<maven.compiler.parameters>true</maven.compiler.parameters>
 		<project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 		<!-- Tests end before the optimizing compiler would pay off. -->
 		<argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
 		<spring-boot3.version>3.5.16</spring-boot3.version>
-		<spring-boot4.version>4.2.0</spring-boot4.version>
+		<spring-boot4.version>4.2.1</spring-boot4.version>
 	</properties>
 
 	<dependencies>
@@ -77,7 +77,7 @@
 				</plugin>
 				<plugin>
 					<artifactId>maven-surefire-plugin</artifactId>
-					<version>3.5.6</version>
+					<version>3.7.0</version>
 				</plugin>
 			</plugins>
 		</pluginManagement>
@@ -86,6 +86,29 @@
 				<groupId>io.spring.javaformat</groupId>
 				<artifactId>spring-javaformat-maven-plugin</artifactId>
 				<version>0.0.48</version>
+			</plugin>
+			<plugin>
+				<artifactId>maven-enforcer-plugin</artifactId>
+				<version>3.8.0</version>
+				<executions>
+					<execution>
+						<goals>
+							<goal>enforce</goal>
+						</goals>
+						<configuration>
+							<rules>
+								<requireJavaVersion>
+									<version>25</version>
+									<message>Postrider needs Java 25 or later, but Maven runs on ${java.version}. Set JAVA_HOME to a newer JDK.</message>
+								</requireJavaVersion>
+								<requireMavenVersion>
+									<version>3.10</version>
+									<message>Postrider's build needs Maven 3.10 or later, but this is ${maven.version}.</message>
+								</requireMavenVersion>
+							</rules>
+						</configuration>
+					</execution>
+				</executions>
 			</plugin>
 		</plugins>
 	</build>
@@ -123,11 +146,10 @@
 										<arg>-Xplugin:ErrorProne -XepOpt:NullAway:OnlyNullMarked=true</arg>
 									</compilerArgs>
 									<annotationProcessorPaths combine.children="append">
-										<!-- Later versions do not run on Java 17. -->
 										<path>
 											<groupId>com.google.errorprone</groupId>
 											<artifactId>error_prone_core</artifactId>
-											<version>2.42.0</version>
+											<version>2.54.0</version>
 										</path>
 										<path>
 											<groupId>com.uber.nullaway</groupId>

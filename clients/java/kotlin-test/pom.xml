@@ -10,7 +10,7 @@
 	<artifactId>postrider-kotlin-test</artifactId>
 
 	<properties>
-		<kotlin.version>2.4.21</kotlin.version>
+		<kotlin.version>2.5.0</kotlin.version>
 		<kotlin.compiler.daemon>false</kotlin.compiler.daemon>
 	</properties>
 
@@ -33,7 +33,7 @@
 		<dependency>
 			<groupId>tools.jackson.module</groupId>
 			<artifactId>jackson-module-kotlin</artifactId>
-			<version>3.3.0</version>
+			<version>3.3.1</version>
 		</dependency>
 		<dependency>
 			<groupId>org.postgresql</groupId>
@@ -56,7 +56,7 @@
 				<artifactId>kotlin-maven-plugin</artifactId>
 				<version>${kotlin.version}</version>
 				<configuration>
-					<jvmTarget>17</jvmTarget>
+					<jvmTarget>${maven.compiler.release}</jvmTarget>
 				</configuration>
 				<executions>
 					<execution>

@@ -5,6 +5,7 @@ import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -65,6 +66,7 @@ final class Arrival {
 	}
 
 	/** {@code omitted} has the fields that the value's holder leaves out on purpose. */
+	@SuppressWarnings("ReferenceEquality") // An application's `equals` may ignore fields.
 	private void compare(@Nullable Object given, @Nullable Object arrived, Place place, Set<String> omitted) {
 		if (given == arrived || place.depth > DEPTH_MAX) {
 			return;
@@ -291,7 +293,7 @@ final class Arrival {
 
 	private static List<?> elements(Object sequence) {
 		if (sequence instanceof Collection<?> collection) {
-			return new ArrayList<>(collection);
+			return Collections.unmodifiableList(new ArrayList<>(collection));
 		}
 		return IntStream.range(0, Array.getLength(sequence)).mapToObj((index) -> Array.get(sequence, index)).toList();
 	}
@@ -354,6 +356,7 @@ final class Arrival {
 	private record Pair(Object sent, Object arrived) {
 
 		@Override
+		@SuppressWarnings("ReferenceEquality") // Cycles are found by identity.
 		public boolean equals(@Nullable Object other) {
 			return other instanceof Pair pair && sent == pair.sent && arrived == pair.arrived;
 		}

@@ -148,6 +148,7 @@ final class Call {
 			error = Failures.unwrap(hidden);
 		}
 
+		@SuppressWarnings("ReferenceEquality") // An equal object may have other JSON.
 		boolean hasNewOutput = output != null && output != lease.givenOutput;
 		if (error == null && !hasNewOutput && !(attempt instanceof RunningBatch)) {
 			// The usual answer is built without a map.

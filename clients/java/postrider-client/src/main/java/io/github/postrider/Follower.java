@@ -57,8 +57,7 @@ final class Follower {
 			mustStart = claimStart();
 		}
 
-		var unused = request.reply
-			.completeOnTimeout(UNANSWERED, timeoutMillis + BACKSTOP.toMillis(), TimeUnit.MILLISECONDS)
+		var _ = request.reply.completeOnTimeout(UNANSWERED, timeoutMillis + BACKSTOP.toMillis(), TimeUnit.MILLISECONDS)
 			.whenComplete((reply, error) -> withdraw(request, UNANSWERED.equals(reply)));
 
 		// The proof of the database needs a connection, and the caller's transaction may

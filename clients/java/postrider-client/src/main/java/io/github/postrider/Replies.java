@@ -41,7 +41,7 @@ final class Replies {
 
 	/** Acts on a reply when it has come. Any error ends the outcome. */
 	static void then(CompletableFuture<JsonFields> reply, CompletableFuture<?> outcome, Consumer<JsonFields> action) {
-		var unused = reply.whenCompleteAsync((fields, failure) -> {
+		var _ = reply.whenCompleteAsync((fields, failure) -> {
 			try {
 				if (failure != null) {
 					outcome.completeExceptionally(failure);

@@ -379,8 +379,8 @@ public final class Worker implements AutoCloseable {
 
 		/**
 		 * Sets the source of the handlers' threads, such as
-		 * {@code Thread.ofVirtual().factory()} from Java 21. Threads are pooled and
-		 * reused. The default makes daemon threads that inherit no thread-local values.
+		 * {@code Thread.ofVirtual().factory()}. Threads are pooled and reused. The
+		 * default makes daemon threads that inherit no thread-local values.
 		 */
 		public Builder threadFactory(ThreadFactory threadFactory) {
 			this.threadFactory = threadFactory;

@@ -140,8 +140,7 @@ public final class PostriderAutoConfiguration {
 			}
 			properties.worker().applyTo(worker, HikariPools.size(transactions.dataSource()));
 
-			if (context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false)
-					&& Runtime.version().feature() >= 21) {
+			if (context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false)) {
 				worker.threadFactory(new VirtualThreadTaskExecutor("postrider-").getVirtualThreadFactory());
 			}
 
