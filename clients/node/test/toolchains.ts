@@ -74,7 +74,7 @@ const LONG: Record<string, Toolchain> = {
     hasOwnDatabase: true,
   },
   Nest: { script: "nest build --path nest/tsconfig.json && node dist/nest/main.js" },
-  "Jest 29 with ts-jest, as in Nest": { script: "jest --no-cache -i --preset ts-jest shop.spec" },
+  "Jest with ts-jest, as in Nest": { script: "jest --no-cache -i --preset ts-jest shop.spec" },
   "Next with Turbopack": {
     script: "next build next && node next/request.cjs",
     keepsPackageFrames: true,

@@ -88,7 +88,7 @@ export class FollowingOf implements Following {
   async *#entries(wait: ReturnType<typeof checked>, from: number): AsyncIterableIterator<LogEntry> {
     const { job, timeoutMs, signal } = wait;
 
-    for (let after = from; ; ) {
+    for (let after = from; ;) {
       const reply = await this.#ask<Entries>(
         { type: "read_log", ...job, after },
         timeoutMs,

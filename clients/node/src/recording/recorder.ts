@@ -675,7 +675,7 @@ export class Recorder {
       ${TENANT}, ${KIND_AND_KEY}, (input ->> 'after')::bigint)`;
     const query = `select coalesce(json_agg(s order by s.id), '[]') from ${call} s`;
 
-    for (const all: Schedule[] = []; ; ) {
+    for (const all: Schedule[] = []; ;) {
       const after = all.at(-1)?.id ?? 0;
       const page = await runExact<ScheduleRow[]>(tx, query, { tenant, kind, key, after });
 

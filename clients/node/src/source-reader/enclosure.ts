@@ -105,7 +105,7 @@ export function enclosureAt(source: string, offset: number): Expression | undefi
   const enclosure: Expression = { calls: [], catches: [], hasCleanup: false };
   const textOf = textIn(source);
 
-  for (let tokens = tokensOfFunction(source, offset); ; ) {
+  for (let tokens = tokensOfFunction(source, offset); ;) {
     const index = tokens.findIndex(({ start, end }) => start <= offset && offset < end);
     const token = tokens[index];
     if (!token) return undefined;

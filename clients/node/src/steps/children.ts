@@ -130,7 +130,7 @@ export class ChildrenOf implements Children {
   }
 
   async *[Symbol.asyncIterator](): AsyncIterator<unknown> {
-    for (let from = 0; from < this.length; ) {
+    for (let from = 0; from < this.length;) {
       const page = await this.#reader.track(() => this.#page(from));
       from += page.length;
       yield* page;

@@ -5,7 +5,7 @@ const webpack = require("webpack");
 const isModule = process.argv[2] === "module";
 const options = {
   mode: "production",
-  target: "node20",
+  target: "node26",
   entry: "./compiled/main.js",
   // The package loads this optional peer only for a transaction of Drizzle.
   ignoreWarnings: [/resolve .drizzle-orm./],
