@@ -172,10 +172,9 @@ export class Session {
     for (const run of this.#orphans) this.#interrupt(run, ENGINE_ENDED, true);
     this.#shared.requests.end(new Interrupted(ENGINE_ENDED));
 
-    const idle = new Promise<void>((resolve) => {
-      this.#onIdle = resolve;
-    });
-    if (this.#orphans.length > 0) await waitForAll([idle], CLEANUP_MS);
+    const idle = Promise.withResolvers<void>();
+    this.#onIdle = idle.resolve;
+    if (this.#orphans.length > 0) await waitForAll([idle.promise], CLEANUP_MS);
 
     for (const run of this.#unanswered) run.conclude({ thrown: run.fault ?? run.interruption });
   }

@@ -29,20 +29,16 @@ export class StartedWorker {
 
   readonly #setup: Setup;
   readonly #signals: SharedSignals;
+  readonly #start = Promise.withResolvers<void>();
   #hasStarted = false;
   #isReplaced = false;
   /** Whether a handler runs on whose job has gone back, which only the process's end can stop. */
   #isStuck = false;
-  #resolveStart = () => {};
-  #rejectStart: (error: unknown) => void = () => {};
 
   constructor(setup: Setup) {
     this.#setup = setup;
     this.#signals = new SharedSignals(setup.stopApp);
-    this.started = new Promise((resolve, reject) => {
-      this.#resolveStart = resolve;
-      this.#rejectStart = reject;
-    });
+    this.started = this.#start.promise;
     this.ended = this.#work();
   }
 
@@ -63,8 +59,8 @@ export class StartedWorker {
     process.off("exit", stopAtExit);
     this.#signals.close();
 
-    if (error && !this.#hasStarted) return this.#rejectStart(error);
-    this.#resolveStart();
+    if (error && !this.#hasStarted) return this.#start.reject(error);
+    this.#start.resolve();
 
     // systemd signals the engine too. A second SIGTERM would cut the application's own shutdown.
     const isExpected = control.stopped.signal.aborted || (this.#isReplaced && !this.#isStuck);
@@ -106,7 +102,7 @@ export class StartedWorker {
 
   #markStarted(): void {
     this.#hasStarted = true;
-    this.#resolveStart();
+    this.#start.resolve();
   }
 
   #mayRestartAfter(error: unknown): boolean {

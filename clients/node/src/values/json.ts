@@ -1,7 +1,8 @@
 // JSON that keeps every digit of its numbers.
 //
-// Node 20 can neither read nor write a number's text, so such numbers pass through `JSON` as
-// strings that hold a random marker.
+// Such numbers pass through `JSON` as strings that hold a random marker. `JSON.rawJSON` cannot
+// insert a whole object that is already written, and only a reviver sees a number's text, which
+// limits the nesting.
 
 import { randomUUID } from "node:crypto";
 import { InvalidError } from "../base/errors.js";

@@ -4,7 +4,7 @@
 // becomes its public fields, and `undefined` and functions vanish from objects and are null in
 // arrays. No test here uses only `instanceof`, because Jest runs code with globals of its own.
 
-import { isBoxedPrimitive, isDate, isNativeError, isPromise } from "node:util/types";
+import { isBoxedPrimitive, isDate, isPromise } from "node:util/types";
 
 const BYTES = 'pass text, such as `Buffer.from(bytes).toString("base64")`, or an array';
 const REMEDIES: Record<string, string> = {
@@ -17,7 +17,7 @@ const REMEDIES: Record<string, string> = {
 };
 
 export function isError(value: unknown): value is Error {
-  return value instanceof Error || isNativeError(value);
+  return value instanceof Error || Error.isError(value);
 }
 
 /** Returns whether a value is an object whose content is its fields. */
