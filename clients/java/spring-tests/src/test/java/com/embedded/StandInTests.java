@@ -80,8 +80,8 @@ class StandInTests {
 			assertThat(this.postrider.recorded(Deleted.class)).containsExactly(new Deleted<>(customer));
 			assertThat(this.postrider.recorded(Moved.class)).singleElement().isInstanceOf(Refunded.class);
 			assertThat(this.postrider.enqueued("greet", Customer.class)).containsExactly(customer);
-			assertThat(this.postrider.enqueued().get(0).tenant()).isEqualTo("acme");
-			assertThat(this.postrider.enqueued().get(0).dueAt()).isAfter(Instant.now().plus(Duration.ofDays(1)));
+			assertThat(this.postrider.enqueued().getFirst().tenant()).isEqualTo("acme");
+			assertThat(this.postrider.enqueued().getFirst().dueAt()).isAfter(Instant.now().plus(Duration.ofDays(1)));
 			assertThatThrownBy(this.postrider::runDue).hasMessageContaining("only records");
 		}
 

@@ -79,7 +79,7 @@ class CaughtRefusalTests {
 			List<Runnable> catching = new ArrayList<>();
 			CALLS.forEach((name, call) -> catching.add(() -> assertRefused(() -> call.accept(postrider))));
 			catching.add(() -> assertRefused(() -> context.publishEvent(LARGE)));
-			catching.add(() -> context.publishEvent(new BeforeCommit(catching.get(0))));
+			catching.add(() -> context.publishEvent(new BeforeCommit(catching.getFirst())));
 			catching.add(() -> postrider
 				.execute((client, connection) -> assertThatThrownBy(() -> client.record(connection, UNDECLARED))));
 

@@ -52,7 +52,7 @@ class ConfigurationTests {
 	@Test
 	void liquibaseMigratesWhenTheScriptHasChanged(@TempDir Path directory) throws IOException {
 		String changes = Manual.blocks(Manual.STARTER, "yaml")
-			.get(0)
+			.getFirst()
 			.replace("schema: postrider", "schema: by_liquibase");
 		Path file = Files.writeString(directory.resolve("changes.yaml"), changes);
 

@@ -109,7 +109,7 @@ class FollowingTests {
 				.isInstanceOf(IllegalTransactionStateException.class);
 			inTransaction(context, () -> postrider.setSchedule(schedule));
 			testing(context).advance(Duration.ofDays(2));
-			long id = testing(context).runDue().get(0).message().id();
+			long id = testing(context).runDue().getFirst().message().id();
 
 			assertThat(postrider.findJob("report.build", "customer:7", "")).isEqualTo(id);
 			assertThat(postrider.schedules("report.build", Month.class, "")).extracting(Schedule::arguments)
@@ -123,7 +123,7 @@ class FollowingTests {
 		PostriderTemplate postrider = context.getBean(PostriderTemplate.class);
 		inTransaction(context, () -> postrider.enqueue("report.build", new Month("May")));
 
-		long id = testing(context).runDue().get(0).message().id();
+		long id = testing(context).runDue().getFirst().message().id();
 		return postrider.query((client, connection) -> testing(context).log(connection, id, ""));
 	}
 

@@ -60,7 +60,7 @@ class ForwardTests {
 
 	@Test
 	void thePropertiesOfTheManualAreValid() throws IOException {
-		application().withPropertyValues(Manual.blocks(Manual.STARTER, "properties").get(0).strip().split("\n"))
+		application().withPropertyValues(Manual.blocks(Manual.STARTER, "properties").getFirst().strip().split("\n"))
 			.run((context) -> assertThat(context).hasNotFailed());
 	}
 

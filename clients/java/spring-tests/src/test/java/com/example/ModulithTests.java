@@ -39,7 +39,7 @@ class ModulithTests {
 			.withPropertyValues("spring.modulith.events.jdbc.schema-initialization.enabled=true")
 			.withBean(Staying.class);
 		String move = Manual.blocks(Manual.MODULITH, "sql")
-			.get(0)
+			.getFirst()
 			.replace("com.example.Receipts", Before.class.getName())
 			.replace("com.example.OrderCompleted", OrderCompleted.class.getName());
 

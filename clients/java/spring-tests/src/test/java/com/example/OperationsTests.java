@@ -240,7 +240,7 @@ class OperationsTests {
 
 		@PostriderListener(value = "traced.batch", maxAttempts = 1)
 		void on(Batch<Applications.Numbered> batch) {
-			batch.fail(batch.deliveries().get(0), failure());
+			batch.fail(batch.deliveries().getFirst(), failure());
 		}
 
 		private RuntimeException failure() {

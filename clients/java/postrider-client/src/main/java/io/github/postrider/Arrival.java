@@ -299,10 +299,11 @@ final class Arrival {
 	}
 
 	private static @Nullable Object content(@Nullable Object value) {
-		if (value instanceof Optional<?> optional) {
-			return optional.orElse(null);
-		}
-		return (value instanceof AtomicReference<?> reference) ? reference.get() : value;
+		return switch (value) {
+			case Optional<?> optional -> optional.orElse(null);
+			case AtomicReference<?> reference -> reference.get();
+			case null, default -> value;
+		};
 	}
 
 	private static boolean isEmpty(@Nullable Object value) {

@@ -128,7 +128,7 @@ final class Declarations {
 		}
 
 		List<String> others = new ArrayList<>(handlers.keySet());
-		others.removeAll(Set.copyOf(names(chosen, (each) -> true)));
+		others.removeAll(Set.copyOf(names(chosen, (_) -> true)));
 		JsonObject wholeApp = app.with("other_handlers", others)
 			.with("disabled_periodic", disabledPeriodic)
 			.with("pauses_dropped", isStrict);

@@ -48,7 +48,7 @@ public final class EventType<T> {
 	/** Describes a type whose payload has a generic type, such as a list or map. */
 	public static <T> EventType<T> of(String name, TypeRef<T> payload) {
 		JsonObject declaration = JsonObject.EMPTY.with("name", name).with("exposure", "internal");
-		return new EventType<>(name, payload, (type, headers) -> payload.type(), declaration);
+		return new EventType<>(name, payload, (_, _) -> payload.type(), declaration);
 	}
 
 	/** Returns the type's name, such as {@code order.placed}. */

@@ -58,7 +58,7 @@ final class Follower {
 		}
 
 		var _ = request.reply.completeOnTimeout(UNANSWERED, timeoutMillis + BACKSTOP.toMillis(), TimeUnit.MILLISECONDS)
-			.whenComplete((reply, error) -> withdraw(request, UNANSWERED.equals(reply)));
+			.whenComplete((reply, _) -> withdraw(request, UNANSWERED.equals(reply)));
 
 		// The proof of the database needs a connection, and the caller's transaction may
 		// hold the only one.

@@ -140,7 +140,7 @@ public final class JobHandle {
 		CompletableFuture<@Nullable T> outcome = new CompletableFuture<>();
 
 		Replies.then(reply, outcome, (finished) -> outcome.complete(outputIn(finished, output)));
-		var _ = outcome.whenComplete((value, error) -> reply.cancel(false));
+		var _ = outcome.whenComplete((_, _) -> reply.cancel(false));
 		return outcome;
 	}
 

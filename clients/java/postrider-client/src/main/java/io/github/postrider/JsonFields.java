@@ -120,7 +120,7 @@ final class JsonFields {
 		}
 
 		Map<String, String> headers = object("headers").values;
-		headers.replaceAll((name, json) -> JsonText.unquote(json));
+		headers.replaceAll((_, json) -> JsonText.unquote(json));
 		return Collections.unmodifiableMap(headers);
 	}
 

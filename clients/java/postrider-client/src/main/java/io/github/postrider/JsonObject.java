@@ -50,21 +50,18 @@ final class JsonObject {
 	}
 
 	static String write(Object value) {
-		if (value instanceof String text) {
-			return JsonText.quote(text);
-		}
-		if (value instanceof Enum<?> constant) {
-			return JsonText.quote(constant.name().toLowerCase(Locale.ROOT));
-		}
-		if (value instanceof Collection<?> elements) {
-			return elements.stream().map(JsonObject::write).collect(Collectors.joining(",", "[", "]"));
-		}
-		if (value instanceof Map<?, ?> map) {
-			StringJoiner json = new StringJoiner(",", "{", "}");
-			map.forEach((name, member) -> json.add(write(name) + ":" + write(member)));
-			return json.toString();
-		}
-		return value.toString();
+		return switch (value) {
+			case String text -> JsonText.quote(text);
+			case Enum<?> constant -> JsonText.quote(constant.name().toLowerCase(Locale.ROOT));
+			case Collection<?> elements ->
+				elements.stream().map(JsonObject::write).collect(Collectors.joining(",", "[", "]"));
+			case Map<?, ?> map -> {
+				StringJoiner json = new StringJoiner(",", "{", "}");
+				map.forEach((name, member) -> json.add(write(name) + ":" + write(member)));
+				yield json.toString();
+			}
+			default -> value.toString();
+		};
 	}
 
 	@Override

@@ -63,7 +63,7 @@ final class Lease {
 		this.headers = postrider.headers;
 		// A caught refusal of a completion or step must leave its writes unable to
 		// commit.
-		this.sql = postrider.sql.withoutSavepoints((failure) -> {
+		this.sql = postrider.sql.withoutSavepoints((_) -> {
 		});
 		this.transactions = transactions;
 	}

@@ -49,7 +49,7 @@ final class LogReader implements Iterator<LogEntry> {
 	/** Gives all entries to the listener, without a thread while there is none. */
 	CompletableFuture<@Nullable Void> feed(Consumer<LogEntry> listener) {
 		CompletableFuture<@Nullable Void> outcome = new CompletableFuture<>();
-		var _ = outcome.whenComplete((nothing, error) -> giveUp());
+		var _ = outcome.whenComplete((_, _) -> giveUp());
 
 		feedNextPage(listener, outcome);
 		return outcome;

@@ -274,7 +274,7 @@ public interface Message extends Attempt {
 	 * generic type.
 	 */
 	default <T> @Nullable T call(ChildStep<T> step, NewJob child) {
-		return map(step, List.of(child)).outputs().get(0);
+		return map(step, List.of(child)).outputs().getFirst();
 	}
 
 	/**

@@ -92,7 +92,7 @@ final class MissingPrimitives {
 
 	private static boolean hasRecords(@Nullable Object value) {
 		return value instanceof Record
-				|| (value instanceof List<?> items && !items.isEmpty() && items.get(0) instanceof Record);
+				|| (value instanceof List<?> items && !items.isEmpty() && items.getFirst() instanceof Record);
 	}
 
 	/** Recognizes an object that holds the record under the name of its type. */
@@ -106,7 +106,7 @@ final class MissingPrimitives {
 	private void warn(Record record, Property property, Object zero) {
 		String warning = ("the JSON of a %s has no `%s`, so that is read as %s. If it may be missing, "
 				+ "declare it with a class such as Integer, or with @JsonProperty(defaultValue = \"%3$s\")")
-			.formatted(record.getClass().getName(), property.names().get(0), (zero instanceof Boolean) ? zero : 0);
+			.formatted(record.getClass().getName(), property.names().getFirst(), (zero instanceof Boolean) ? zero : 0);
 		warnings.warn(warning, warning);
 	}
 

@@ -20,7 +20,7 @@ final class Platform {
 	static final List<String> CLASSIFIERS = classifiers(
 			classifier(System.getProperty("os.name", ""), System.getProperty("os.arch", "")), Path.of("/"));
 
-	static final String CLASSIFIER = CLASSIFIERS.get(0);
+	static final String CLASSIFIER = CLASSIFIERS.getFirst();
 
 	private static final boolean IS_WINDOWS = CLASSIFIER.startsWith("windows-");
 

@@ -221,7 +221,7 @@ public final class Postrider {
 	 * @throws SQLException for any other error of the database
 	 */
 	public Enqueued enqueue(Connection connection, NewJob job) throws SQLException {
-		return enqueueAll(connection, List.of(job)).get(0);
+		return enqueueAll(connection, List.of(job)).getFirst();
 	}
 
 	/**

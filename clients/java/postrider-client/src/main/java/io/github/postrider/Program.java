@@ -228,7 +228,7 @@ public final class Program {
 			builder.environment().keySet().removeAll(LIBPQ_TARGET);
 		}
 		builder.environment().putAll(environment);
-		builder.environment().computeIfPresent("DATABASE_URL", (name, url) -> Urls.forProgram(url));
+		builder.environment().computeIfPresent("DATABASE_URL", (_, url) -> Urls.forProgram(url));
 		return builder;
 	}
 
@@ -237,7 +237,7 @@ public final class Program {
 			return builder.start();
 		}
 		catch (IOException error) {
-			String hint = hintForStart(builder.command().get(0), error);
+			String hint = hintForStart(builder.command().getFirst(), error);
 			throw new PostriderException(Kind.ENGINE, error.getMessage() + "\nhint: " + hint, error);
 		}
 	}

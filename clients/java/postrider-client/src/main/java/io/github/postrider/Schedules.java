@@ -39,7 +39,7 @@ record Schedules(Sql sql, Values values) {
 			if (page.size() < PAGE) {
 				return List.copyOf(all);
 			}
-			after = page.get(page.size() - 1).text("id");
+			after = page.getLast().text("id");
 		}
 	}
 

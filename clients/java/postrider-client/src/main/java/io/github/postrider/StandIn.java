@@ -69,7 +69,7 @@ public final class StandIn {
 	public synchronized @Nullable Long findJob(JobKind<?> kind, String key, String tenant) {
 		return jobs.stream()
 			.filter((row) -> isOf(row, kind.name(), tenant) && key.equals(row.textOrNull("key")))
-			.reduce((older, newer) -> newer)
+			.reduce((_, newer) -> newer)
 			.map((row) -> row.number("id"))
 			.orElse(null);
 	}
@@ -161,7 +161,7 @@ public final class StandIn {
 		Map<String, JsonFields> current = new LinkedHashMap<>();
 		for (JsonFields row : scheduleWrites) {
 			if (isOf(row, kind, tenant)) {
-				current.compute(row.text("key"), (key, former) -> row.has("cron") ? row : null);
+				current.compute(row.text("key"), (_, _) -> row.has("cron") ? row : null);
 			}
 		}
 		return current;

@@ -76,8 +76,7 @@ public final class Subscription<T> {
 	/** Like {@link #of(String, Class, String...)}, for payloads of a generic type. */
 	public static <T> Subscription<T> of(String name, TypeRef<T> payload, String... globs) {
 		JsonObject settings = JsonObject.EMPTY.with("globs", List.of(globs));
-		return new Subscription<>(name, payload, null, settings, Policy.defaults(), null,
-				(type, headers) -> payload.type());
+		return new Subscription<>(name, payload, null, settings, Policy.defaults(), null, (_, _) -> payload.type());
 	}
 
 	/** Returns the name under which the subscription is stored. */

@@ -149,7 +149,7 @@ public final class Testing {
 		List<LogEntry> all = new ArrayList<>();
 
 		while (true) {
-			int after = all.isEmpty() ? 0 : all.get(all.size() - 1).number();
+			int after = all.isEmpty() ? 0 : all.getLast().number();
 			String page = postrider.sql.value(connection, statement, Long.toString(jobId), Integer.toString(after),
 					tenant);
 			if (!all.addAll(LogEntry.all(page, postrider.values))) {

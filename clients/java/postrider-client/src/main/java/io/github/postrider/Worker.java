@@ -156,7 +156,7 @@ public final class Worker implements AutoCloseable {
 
 		private long backlogEveryMillis = Long.MAX_VALUE;
 
-		private Interceptor observer = (attempt, next) -> next.run();
+		private Interceptor observer = (_, next) -> next.run();
 
 		private Set<String> onlyQueues = Set.of();
 
@@ -168,7 +168,7 @@ public final class Worker implements AutoCloseable {
 
 		private ThreadFactory threadFactory = (work) -> Threads.daemon("handler", work);
 
-		private Consumer<PostriderException> onFailure = (failure) -> {
+		private Consumer<PostriderException> onFailure = (_) -> {
 		};
 
 		private boolean isStrict;
@@ -551,7 +551,7 @@ public final class Worker implements AutoCloseable {
 		 * ENGINE} if the program cannot start or connect, or refuses a declaration
 		 */
 		public void declare() {
-			session(List.of("--declare-only"), Set.of(), (call) -> {
+			session(List.of("--declare-only"), Set.of(), (_) -> {
 			}).runToEnd();
 		}
 
@@ -571,7 +571,7 @@ public final class Worker implements AutoCloseable {
 		 * ENGINE} if the program cannot start or connect
 		 */
 		public Rehearsal rehearse() {
-			Session session = session(List.of(REHEARSE), Set.of(), (call) -> {
+			Session session = session(List.of(REHEARSE), Set.of(), (_) -> {
 			});
 			session.runToEnd();
 			return session.rehearsal();
@@ -672,7 +672,7 @@ public final class Worker implements AutoCloseable {
 				flags.add("--kill-stuck-parent");
 			}
 
-			return session(flags, onlyQueues, (call) -> {
+			return session(flags, onlyQueues, (_) -> {
 			});
 		}
 

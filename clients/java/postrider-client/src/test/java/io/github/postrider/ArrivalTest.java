@@ -119,7 +119,7 @@ class ArrivalTest extends DatabaseTest {
 		assertThat(testing.runDueAllowingFailures()).filteredOn(Testing.Run::hasFailed)
 			.singleElement()
 			.satisfies((run) -> assertThat(run.error()).hasMessageContaining("its output was not stored"));
-		assertThat(testing.enqueued(db, CHILD).get(0).output().toString()).contains("output_not_stored", "cents");
+		assertThat(testing.enqueued(db, CHILD).getFirst().output().toString()).contains("output_not_stored", "cents");
 	}
 
 	private static Enqueued send(JsonCodec codec, NewJob job) {

@@ -72,7 +72,7 @@ class FollowerTest {
 			.resultAsync(String.class);
 
 		until("the password has come", () -> notes().toString().contains("token of ada"));
-		assertThat(notes().get(0)).contains("\"password_callback\":true");
+		assertThat(notes().getFirst()).contains("\"password_callback\":true");
 	}
 
 	@Test

@@ -119,7 +119,7 @@ class FollowingTest extends DatabaseTest {
 		assertThat(followers()).hasSize(1);
 		assertThat(Thread.activeCount()).isLessThan(500);
 
-		followers().get(0).destroyForcibly();
+		followers().getFirst().destroyForcibly();
 		testing.runDue();
 		assertThat(waiters).allSatisfy((waiter) -> assertThat(waiter.join()).isEqualTo(new Report("may", TOTAL)));
 

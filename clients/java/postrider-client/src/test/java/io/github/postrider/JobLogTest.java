@@ -83,14 +83,14 @@ class JobLogTest extends DatabaseTest {
 		List<LogEntry> log = logOf((job) -> LOGGER.info("x".repeat(2_000_000)));
 
 		assertThat(log).extracting(LogEntry::dropped).containsExactly(0);
-		assertThat(log.get(0).value(String.class)).startsWith("xxx").hasSizeLessThan(140_000);
+		assertThat(log.getFirst().value(String.class)).startsWith("xxx").hasSizeLessThan(140_000);
 	}
 
 	@Test
 	void aDeliveryHasALogUnlessItIsInABatch() throws Exception {
 		worker.subscription(Subscription.of("chat-single", SAID), (delivery) -> delivery.log(delivery.data()));
 		worker.batchSubscription(Subscription.of("chat-batch", SAID), (batch) -> {
-			batch.deliveries().get(0).log("ignored");
+			batch.deliveries().getFirst().log("ignored");
 			assertThat(JobLog.current()).isNull();
 		}).declare();
 		postrider.record(db, SAID.event("chat:1", "hello"));

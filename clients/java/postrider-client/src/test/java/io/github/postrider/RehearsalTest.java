@@ -49,7 +49,7 @@ class RehearsalTest extends DatabaseTest {
 
 		assertThat(rehearsal.findings()).extracting(Finding::name)
 			.containsExactlyInAnyOrder(BILL.name(), "rehearsed.mail", "rehearsed.index");
-		assertThat(rehearsal.findings().get(0).jobIds()).containsExactly(first.id(), second.id());
+		assertThat(rehearsal.findings().getFirst().jobIds()).containsExactly(first.id(), second.id());
 		for (Finding finding : rehearsal.findings()) {
 			assertThat(finding.forecast()).isEqualTo(Forecast.FAILS);
 			assertThat(finding.action()).contains("cannot be read as", "because of `amount`");

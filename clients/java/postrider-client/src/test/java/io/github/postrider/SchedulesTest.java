@@ -34,12 +34,12 @@ class SchedulesTest extends DatabaseTest {
 		testing.advance(Duration.ofDays(3));
 		List<Testing.Run> runs = testing.runDue();
 		assertThat(runs).hasSize(1);
-		Job<?> job = (Job<?>) runs.get(0).message();
+		Job<?> job = (Job<?>) runs.getFirst().message();
 		assertThat(job.arguments()).isEqualTo(new Digest("ada"));
 		assertThat(List.of(job.tenant(), job.key())).containsExactly("acme", "user:1");
 		assertThat(job.tickAt()).isNotNull();
 
-		Schedule<Digest> stored = postrider.schedules(db, DIGEST, "acme").get(0);
+		Schedule<Digest> stored = postrider.schedules(db, DIGEST, "acme").getFirst();
 		assertThat(stored).isEqualTo(new Schedule<>("digest", "user:1", "@daily", "Europe/Berlin", new Digest("ada"),
 				Periodic.CatchUp.ONCE, stored.nextTickAt(), job.tickAt(), job.id(), null));
 		assertThat(stored.nextTickAt()).isAfter(job.tickAt());
@@ -56,7 +56,7 @@ class SchedulesTest extends DatabaseTest {
 			ZoneId zone = ZoneId.of(id);
 			postrider.setSchedule(db, DAILY.timeZone(zone));
 
-			String stored = postrider.schedules(db, DIGEST, "acme").get(0).timeZone();
+			String stored = postrider.schedules(db, DIGEST, "acme").getFirst().timeZone();
 			assertThat(ZoneId.of(stored).normalized()).as(id).isEqualTo(zone.normalized());
 		}
 

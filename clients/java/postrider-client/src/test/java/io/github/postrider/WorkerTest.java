@@ -159,7 +159,7 @@ class WorkerTest extends DatabaseTest {
 		assertThatThrownBy(testing::runDue).isInstanceOf(AssertionError.class).hasRootCauseMessage("replaced");
 
 		postrider.enqueue(db, KIND.job("1").header("skip", "yes"));
-		assertThat(testing.runDueAllowingFailures().get(0).error()).hasMessageContaining("must call `next`");
+		assertThat(testing.runDueAllowingFailures().getFirst().error()).hasMessageContaining("must call `next`");
 	}
 
 	@Test
@@ -223,7 +223,7 @@ class WorkerTest extends DatabaseTest {
 		try (Worker running = worker.onlyQueues("default").queue("default", 1).name("host:test").relay(false).start()) {
 			postrider.enqueue(db, other.job("a"));
 			assertThat(ended(KIND, postrider.enqueue(db, KIND.job("a"))).state()).isEqualTo(JobState.COMPLETED);
-			assertThat(testing.enqueued(db, other).get(0).state()).isEqualTo(JobState.PENDING);
+			assertThat(testing.enqueued(db, other).getFirst().state()).isEqualTo(JobState.PENDING);
 		}
 	}
 

@@ -41,7 +41,7 @@ class SliceTests {
 
 		this.postrider.advance(Duration.ofDays(1));
 		assertThat(this.postrider.runDue()).hasSize(1);
-		assertThat(this.postrider.log(this.postrider.enqueued().get(0).id())).extracting(LogEntry::value)
+		assertThat(this.postrider.log(this.postrider.enqueued().getFirst().id())).extracting(LogEntry::value)
 			.containsExactly("expired");
 	}
 

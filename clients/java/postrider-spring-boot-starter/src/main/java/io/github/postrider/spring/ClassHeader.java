@@ -162,16 +162,16 @@ final class ClassHeader {
 	}
 
 	private static List<Object> contents(@Nullable Object container) {
-		if (container instanceof Optional<?> optional) {
-			return optional.<List<Object>>map(List::of).orElse(List.of());
-		}
-		return (container instanceof Collection<?> elements)
-				? elements.stream().filter(Objects::nonNull).map(Object.class::cast).toList() : List.of();
+		return switch (container) {
+			case Optional<?> optional -> optional.<List<Object>>map(List::of).orElse(List.of());
+			case Collection<?> elements -> elements.stream().filter(Objects::nonNull).map(Object.class::cast).toList();
+			case null, default -> List.of();
+		};
 	}
 
 	private static ResolvableType common(List<Object> values, int depth) {
 		if (values.size() == 1) {
-			return inferred(values.get(0), depth);
+			return inferred(values.getFirst(), depth);
 		}
 
 		// Several classes may have been sent as any of the supertypes that they share.

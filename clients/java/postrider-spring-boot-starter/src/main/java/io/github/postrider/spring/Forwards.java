@@ -64,7 +64,7 @@ final class Forwards {
 							source.getName()),
 					"Make them equal, as in an annotation of your own, or give each its own name.");
 		}
-		this.annotatedTypes.computeIfAbsent(name, (absent) -> new TreeSet<>()).add(event.type());
+		this.annotatedTypes.computeIfAbsent(name, (_) -> new TreeSet<>()).add(event.type());
 	}
 
 	void declare(Worker.Builder worker, Inventory inventory) {

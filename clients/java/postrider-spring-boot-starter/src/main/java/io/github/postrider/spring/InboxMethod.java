@@ -73,7 +73,7 @@ final class InboxMethod {
 		}
 
 		// A batch would need a savepoint for each record, and no failure here is caught.
-		this.inbox = context.getBean(Postrider.class).withoutSavepoints((failure) -> {
+		this.inbox = context.getBean(Postrider.class).withoutSavepoints((_) -> {
 		}).inbox(consumer);
 		this.appliesReplays = annotation.replays();
 
@@ -88,7 +88,7 @@ final class InboxMethod {
 
 	private void rehearse(BeanMethod source, @Nullable TransactionAdvice advice) {
 		try {
-			inTransaction((connection) -> {
+			inTransaction((_) -> {
 				if (advice != null) {
 					advice.rehearse(InboxMethod::requireJoined);
 				}

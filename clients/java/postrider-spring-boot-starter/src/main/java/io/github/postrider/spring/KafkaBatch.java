@@ -113,7 +113,7 @@ final class KafkaBatch {
 	private ConsumerRecords<Object, Object> pollOf(List<Integer> indexes) {
 		Map<TopicPartition, List<ConsumerRecord<Object, Object>>> partitions = new LinkedHashMap<>();
 		for (int index : indexes) {
-			partitions.computeIfAbsent(partition(get(index)), (key) -> new ArrayList<>())
+			partitions.computeIfAbsent(partition(get(index)), (_) -> new ArrayList<>())
 				.add((ConsumerRecord<Object, Object>) get(index));
 		}
 		return new ConsumerRecords<>(partitions);

@@ -32,7 +32,7 @@ final class LogbackBridge implements WorkerCustomizer, DisposableBean {
 	// Logback removes all appenders whenever it reads its configuration again.
 	@Override
 	public void customize(Worker.Builder worker) {
-		worker.interceptor((attempt, next) -> {
+		worker.interceptor((_, next) -> {
 			if (!this.root.isAttached(this.appender)) {
 				this.appender.start();
 				this.root.addAppender(this.appender);

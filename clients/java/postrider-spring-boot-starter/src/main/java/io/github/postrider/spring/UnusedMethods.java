@@ -29,7 +29,7 @@ final class UnusedMethods extends ClassPathScanningCandidateComponentProvider {
 	private UnusedMethods(ApplicationContext context) {
 		super(false, context.getEnvironment());
 		setResourceLoader(context);
-		addIncludeFilter((reader, factory) -> isExpected(reader.getAnnotationMetadata()));
+		addIncludeFilter((reader, _) -> isExpected(reader.getAnnotationMetadata()));
 
 		// A test's slice leaves components out on purpose.
 		context.getBeanProvider(TypeExcludeFilter.class).forEach(this::addExcludeFilter);

@@ -73,7 +73,7 @@ class CronTests {
 				assertThat(ticks).as(crons.get(index)).hasSizeGreaterThan(1);
 
 				CronExpression spring = CronExpression.parse(crons.get(index));
-				LocalDateTime first = spring.next(ticks.get(0).minusSeconds(1));
+				LocalDateTime first = spring.next(ticks.getFirst().minusSeconds(1));
 				List<LocalDateTime> expected = Stream.iterate(first, spring::next).limit(ticks.size()).toList();
 				if (!expected.equals(ticks)) {
 					differing.add(crons.get(index) + " gave " + ticks + " instead of " + expected);

@@ -49,7 +49,7 @@ public final class PostriderTester {
 	 * oldest first.
 	 */
 	public List<Event<Object>> recorded() {
-		return list(StandIn::recorded, (postrider, connection) -> this.testing.get().recorded(connection));
+		return list(StandIn::recorded, (_, connection) -> this.testing.get().recorded(connection));
 	}
 
 	/**
@@ -60,20 +60,20 @@ public final class PostriderTester {
 	public <T> List<T> recorded(Class<T> eventClass) {
 		EventType<T> type = RecordedEvents.typeOf(eventClass);
 		List<Event<T>> events = list((kept) -> kept.recorded(type),
-				(postrider, connection) -> this.testing.get().recorded(connection, type));
+				(_, connection) -> this.testing.get().recorded(connection, type));
 		return events.stream().map(Event::data).toList();
 	}
 
 	/** Returns all jobs with their states and outputs, finished or not, oldest first. */
 	public List<Testing.EnqueuedJob<Object>> enqueued() {
-		return list(StandIn::enqueued, (postrider, connection) -> this.testing.get().enqueued(connection));
+		return list(StandIn::enqueued, (_, connection) -> this.testing.get().enqueued(connection));
 	}
 
 	/** Returns the arguments of the jobs of a kind, finished or not, oldest first. */
 	public <A> List<A> enqueued(String kind, Class<A> arguments) {
 		JobKind<A> typed = JobKind.of(kind, arguments);
 		List<Testing.EnqueuedJob<A>> jobs = list((kept) -> kept.enqueued(typed),
-				(postrider, connection) -> this.testing.get().enqueued(connection, typed));
+				(_, connection) -> this.testing.get().enqueued(connection, typed));
 		return jobs.stream().map(Testing.EnqueuedJob::arguments).toList();
 	}
 
@@ -84,7 +84,7 @@ public final class PostriderTester {
 
 	/** Returns what a tenant's job has logged so far. */
 	public List<LogEntry> log(long jobId, String tenant) {
-		return list((kept) -> List.of(), (postrider, connection) -> this.testing.get().log(connection, jobId, tenant));
+		return list((_) -> List.of(), (_, connection) -> this.testing.get().log(connection, jobId, tenant));
 	}
 
 	/**
