@@ -111,7 +111,7 @@ final class TestingGuide {
 		void aReminderFollowsADayAfter() throws SQLException {
 			try (var db = connect()) {
 				shop.placeOrder(db, 42);
-				assertEquals("order:42", testing.recorded(db, Shop.PLACED).get(0).subject());
+				assertEquals("order:42", testing.recorded(db, Shop.PLACED).getFirst().subject());
 			}
 
 			testing.runDue();
@@ -131,7 +131,7 @@ final class TestingGuide {
 			}
 			mailer.isDown = true;
 			var runs = testing.runDueAllowingFailures();
-			assertInstanceOf(IOException.class, runs.get(0).error());
+			assertInstanceOf(IOException.class, runs.getFirst().error());
 
 			mailer.isDown = false;
 			testing.advance(Duration.ofMinutes(2));
@@ -143,6 +143,7 @@ final class TestingGuide {
 	}
 
 	/** Calls the tests as JUnit would, each on an instance of its own. */
+	@SuppressWarnings("JUnitMethodInvoked")
 	static void runTests() throws SQLException {
 		try {
 			prepared().aReminderFollowsADayAfter();
