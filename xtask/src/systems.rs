@@ -38,7 +38,9 @@ pub(crate) async fn lint(extent: Extent) -> anyhow::Result<()> {
     setup::run(Purpose::OtherSystems, false).await?;
     let toolchain = setup::cross_toolchain().context("no toolchain has the other targets")?;
 
-    let mut clippy = command(toolchain.join("cargo"), &["clippy", "--locked"]);
+    // The toolchain from conda-forge is older than the one that the crates require.
+    let options = ["clippy", "--locked", "--ignore-rust-version"];
+    let mut clippy = command(toolchain.join("cargo"), &options);
     clippy.args(extent.selection()).arg("--target-dir=target/systems");
 
     // Cargo runs no build script for a native library that has settings.

@@ -20,7 +20,7 @@ pub(crate) fn connector(
     parameters: &Parameters,
     with_certificate: bool,
 ) -> Result<Connector, Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(postrider_tls::provider());
 
     let mut versions = Vec::new();
     if parameters.text("ssl_max_protocol_version") != Some("TLSv1.2") {
@@ -58,7 +58,7 @@ pub(crate) fn connector(
 /// Returns a connector for connections without TLS, so that all connections have one type. It
 /// trusts no server.
 pub(crate) fn unused_connector() -> Connector {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(postrider_tls::provider());
     let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .expect("the ring provider supports the default protocol versions");

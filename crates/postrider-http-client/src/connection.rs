@@ -121,7 +121,7 @@ pub(crate) struct ObservedBody {
 
 impl Body for ObservedBody {
     type Data = Bytes;
-    type Error = std::convert::Infallible;
+    type Error = !;
 
     fn poll_frame(
         mut self: Pin<&mut Self>,

@@ -112,10 +112,9 @@ pub(super) fn hex(bytes: &[u8]) -> String {
 }
 
 fn unhex(text: &str) -> Option<Vec<u8>> {
-    let digits = text.as_bytes();
+    let (pairs, []) = text.as_bytes().as_chunks() else { return None };
     let digit = |digit: u8| (digit as char).to_digit(16);
-    let byte = |pair: &[u8]| u8::try_from(digit(pair[0])? * 16 + digit(pair[1])?).ok();
-    digits.len().is_multiple_of(2).then(|| digits.chunks_exact(2).map(byte).collect())?
+    pairs.iter().map(|&[high, low]| u8::try_from(digit(high)? * 16 + digit(low)?).ok()).collect()
 }
 
 /// Decodes hex-encoded UTF-8.

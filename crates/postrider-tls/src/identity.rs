@@ -72,7 +72,7 @@ impl Identity {
             return Err(IdentityError::Mismatch);
         }
 
-        let expires_at = own.fields.validity.not_after.to_system_time();
+        let expires_at = own.fields.validity().not_after.to_system_time();
         Ok(Self { key: Arc::new(CertifiedKey::new(chain, key)), expires_at })
     }
 

@@ -20,6 +20,7 @@ pub use file::{CertificateFileError, read_certificates};
 pub use formats::{FormatError, to_pem};
 pub use identity::{Identity, IdentityError, is_identity_refused};
 pub use rustls::ClientConfig;
+use rustls::crypto::CryptoProvider;
 pub use rustls::pki_types::CertificateDer;
 pub use system::SystemStore;
 use verifier::{Rules, Verifier};
@@ -37,8 +38,15 @@ pub fn exclusive_client_config(trusted: Vec<CertificateDer<'static>>) -> ClientC
     config_with(web::Trust::exclusive(trusted))
 }
 
+/// Returns the cryptography of all connections. It has no post-quantum key exchange.
+#[must_use]
+#[allow(deprecated, reason = "with the alternative, every build would compile a large C library")]
+pub fn provider() -> CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
 fn config_with(trust: web::Trust) -> ClientConfig {
-    ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    ClientConfig::builder_with_provider(Arc::new(provider()))
         .with_safe_default_protocol_versions()
         .expect("ring has cipher suites for TLS 1.2 and 1.3")
         .dangerous()

@@ -60,7 +60,7 @@ pub(crate) struct Verifier {
 
 impl Verifier {
     pub(crate) fn new(rules: Rules) -> Self {
-        let algorithms = crypto::ring::default_provider().signature_verification_algorithms;
+        let algorithms = crate::provider().signature_verification_algorithms;
         Self { rules, algorithms }
     }
 }

@@ -78,10 +78,10 @@ impl Trust {
 fn is_authority(der: &CertificateDer<'_>) -> bool {
     // Some old roots break encoding rules that only this parser enforces.
     let Ok(Certificate { fields, .. }) = Certificate::read(der) else { return true };
-    match (fields.get::<BasicConstraints>(), fields.get::<KeyUsage>()) {
+    match (fields.get_extension::<BasicConstraints>(), fields.get_extension::<KeyUsage>()) {
         (Ok(Some((_, constraints))), _) => constraints.ca,
         (_, Ok(Some((_, usage)))) => usage.key_cert_sign(),
-        _ => fields.version == Version::V1,
+        _ => fields.version() == Version::V1,
     }
 }
 

@@ -59,7 +59,7 @@ impl Certificate {
     pub(crate) fn parse(der: &[u8]) -> der::Result<Self> {
         let signed = Signed::parse(der)?;
         let fields = TbsCertificate::from_der(&signed.content)?;
-        let public_key = fields.subject_public_key_info.to_der()?.into();
+        let public_key = fields.subject_public_key_info().to_der()?.into();
         Ok(Self { der: der.to_vec().into(), signed, fields, public_key })
     }
 
@@ -90,27 +90,27 @@ impl Certificate {
 
     /// Whether the extension is present, even if malformed.
     pub(crate) fn has<E: AssociatedOid>(&self) -> bool {
-        self.fields.extensions.iter().flatten().any(|extension| extension.extn_id == E::OID)
+        self.fields.extensions().into_iter().flatten().any(|extension| extension.extn_id == E::OID)
     }
 
     pub(crate) fn common_names(&self) -> impl Iterator<Item = &[u8]> {
-        let attributes = self.fields.subject.0.iter().flat_map(|set| set.0.iter());
+        let attributes = self.fields.subject().iter();
         attributes.filter(|entry| entry.oid == COMMON_NAME).map(|entry| entry.value.value())
     }
 
     pub(crate) fn is_self_issued(&self) -> bool {
-        self.fields.subject == self.fields.issuer
+        self.fields.subject() == self.fields.issuer()
     }
 
     /// Whether OpenSSL accepts this kind of server certificate and the rules of the web do not.
     pub(crate) fn is_outside_web_profile(&self) -> bool {
-        self.fields.version == Version::V1 || self.is_self_issued() || self.may_issue(0, false)
+        self.fields.version() == Version::V1 || self.is_self_issued() || self.may_issue(0, false)
     }
 
     /// Whether this is an authority that may have `depth` further authorities below it. A root is
     /// trusted explicitly, so it need not declare itself an authority.
     pub(crate) fn may_issue(&self, depth: usize, is_root: bool) -> bool {
-        let is_authority = match self.fields.get::<BasicConstraints>() {
+        let is_authority = match self.fields.get_extension::<BasicConstraints>() {
             Ok(Some((_, limits))) => {
                 limits.ca && limits.path_len_constraint.is_none_or(|most| depth <= most.into())
             }
@@ -121,17 +121,17 @@ impl Certificate {
     }
 
     pub(crate) fn allows(&self, usage: KeyUsages) -> bool {
-        let usages = self.fields.get::<KeyUsage>();
+        let usages = self.fields.get_extension::<KeyUsage>();
         usages.is_ok_and(|usages| usages.is_none_or(|(_, usages)| usages.0.contains(usage)))
     }
 
     pub(crate) fn allows_servers(&self) -> bool {
-        let usages = self.fields.get::<ExtendedKeyUsage>();
+        let usages = self.fields.get_extension::<ExtendedKeyUsage>();
         usages.is_ok_and(|usages| usages.is_none_or(|(_, ids)| ids.0.contains(&ID_KP_SERVER_AUTH)))
     }
 
     pub(crate) fn check_dates(&self, now: UnixTime) -> Result<(), CertificateError> {
-        let validity = &self.fields.validity;
+        let validity = self.fields.validity();
         if now.as_secs() < validity.not_before.to_unix_duration().as_secs() {
             return Err(CertificateError::NotValidYet);
         }
@@ -155,7 +155,7 @@ impl Certificate {
             SubjectAltName::OID,
             NameConstraints::OID,
         ];
-        let mut extensions = self.fields.extensions.iter().flatten();
+        let mut extensions = self.fields.extensions().into_iter().flatten();
         if extensions.any(|extension| extension.critical && !handled.contains(&extension.extn_id)) {
             return Err(CertificateError::UnhandledCriticalExtension);
         }

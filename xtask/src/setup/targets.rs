@@ -1,7 +1,7 @@
 //! A Rust toolchain with the standard libraries of Windows and macOS.
 //!
-//! The usual toolchain serves if it has them. Otherwise micromamba installs a second one into
-//! `target`, which leaves the usual one unchanged. Without micromamba, rustup adds them.
+//! Rustup adds them to the usual toolchain. If it cannot, micromamba installs a second toolchain
+//! into `target`.
 
 use super::detect::program;
 use super::requirements::TOOLS;
@@ -13,8 +13,8 @@ use std::process::Command;
 /// processor of macOS, and for the MinGW target of the Windows packages.
 pub(crate) const OTHER_TARGETS: [&str; 2] = ["x86_64-pc-windows-msvc", "aarch64-apple-darwin"];
 
-/// The second toolchain is the oldest that we support, so its lints check that promise too.
-const VERSION: &str = env!("CARGO_PKG_RUST_VERSION");
+/// The version of the second toolchain: the latest that conda-forge has for these targets.
+const VERSION: &str = "1.96";
 
 fn prefix() -> PathBuf {
     Path::new(TOOLS).join(format!("rust-{VERSION}"))
@@ -31,9 +31,10 @@ pub(crate) fn cross_toolchain() -> Option<PathBuf> {
 
 /// Installs the targets.
 pub(super) async fn install() -> anyhow::Result<()> {
-    if !cfg!(target_os = "linux") || !program("micromamba") {
-        let add = [["target", "add"], OTHER_TARGETS].concat();
-        return run_command(command("rustup", &add)).await;
+    let add = [["target", "add"], OTHER_TARGETS].concat();
+    let added = run_command(command("rustup", &add)).await;
+    if added.is_ok() || !cfg!(target_os = "linux") || !program("micromamba") {
+        return added;
     }
 
     // The dependencies are a C compiler and its libraries, which this machine has.

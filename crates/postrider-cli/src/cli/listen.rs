@@ -3,7 +3,6 @@
 //! The raw body is verified; a request that fails is printed and rejected with 401. An invalid
 //! secret or a port that is in use exits with code 2.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -145,7 +144,7 @@ impl Receiver {
     async fn respond(
         self: Arc<Self>,
         request: Request<Incoming>,
-    ) -> Result<Response<Full<Bytes>>, Infallible> {
+    ) -> Result<Response<Full<Bytes>>, !> {
         let (parts, body) = request.into_parts();
         let Ok(body) = Limited::new(body, BODY_BYTES_MAX).collect().await else {
             return Ok(response(StatusCode::PAYLOAD_TOO_LARGE, None));

@@ -6,7 +6,6 @@
 //! accepted.
 
 use std::collections::HashMap;
-use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -121,7 +120,7 @@ async fn serve(listener: TcpListener, receiver: Arc<Receiver>) {
 async fn serve_connection(stream: TcpStream, receiver: Arc<Receiver>) {
     let service = service_fn(move |request| {
         let receiver = Arc::clone(&receiver);
-        async move { Ok::<_, Infallible>(response(receiver.respond(request).await)) }
+        async move { Ok::<_, !>(response(receiver.respond(request).await)) }
     });
     // The sender notices a broken connection and retries.
     let _ = hyper::server::conn::http1::Builder::new()

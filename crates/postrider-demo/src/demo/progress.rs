@@ -49,7 +49,7 @@ impl Progress {
             (free > 0).then_some(reserved + free)
         };
 
-        let before = self.reserved.fetch_update(Ordering::AcqRel, Ordering::Acquire, take);
+        let before = self.reserved.try_update(Ordering::AcqRel, Ordering::Acquire, take);
         let events = before.map_or(0, |reserved| (self.target - reserved).min(most));
 
         let begun = self.begun.fetch_add(events, Ordering::AcqRel);

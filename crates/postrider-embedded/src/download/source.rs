@@ -29,6 +29,7 @@ pub(super) fn digest(archive: &[u8]) -> String {
 }
 
 /// Fetches `url` through the proxy that the variables name, trusting the system's certificates.
+#[allow(deprecated, reason = "the alternative to ring is a large C library")]
 pub(super) fn get(url: &str) -> Result<Vec<u8>, String> {
     let tls = TlsConfig::builder()
         .root_certs(RootCerts::PlatformVerifier)

@@ -12,8 +12,8 @@ use postrider_http_client::{
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
-use tokio_rustls::rustls::{ServerConfig, crypto::ring};
 
 /// Resolves every name to the loopback address.
 pub struct LoopbackResolver;
@@ -29,7 +29,7 @@ pub async fn server(name: &str) -> (u16, Vec<u8>) {
     let generated = rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
     let certificate = generated.cert.der().clone();
     let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();
-    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ServerConfig::builder_with_provider(Arc::new(postrider_tls::provider()))
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()

@@ -35,7 +35,7 @@ impl Served {
         let ready: Value = serde_json::from_str(&line).unwrap();
         let url = ready["http_url"].as_str().unwrap().to_owned();
         // Only the first can; all install the same.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = postrider_tls::provider().install_default();
         // Redirects are part of what is tested.
         let client = Client::builder().redirect(reqwest::redirect::Policy::none());
         Self { program, url, client: client.build().unwrap(), running }

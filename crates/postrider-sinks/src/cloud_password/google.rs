@@ -29,7 +29,9 @@ pub(super) async fn token(context: &Context) -> Result<String, String> {
 
     match narrowed {
         Some(token) => Ok(token),
-        None => Ok(machine_token(context, SCOPE, SETTING).await?.credential.access_token),
+        None => {
+            Ok(machine_token(context, SCOPE, SETTING).await?.credential.access_token().to_owned())
+        }
     }
 }
 

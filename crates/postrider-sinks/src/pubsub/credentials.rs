@@ -31,7 +31,7 @@ const GCLOUD_FILE: &str = "gcloud/application_default_credentials.json";
 
 /// Where a subscription's tokens come from.
 pub(super) enum Source {
-    Key(ServiceAccountTokenCredentialProvider),
+    Key(Box<ServiceAccountTokenCredentialProvider>),
     Machine,
 }
 
@@ -41,7 +41,7 @@ impl Source {
             "" => Ok(Self::Machine),
             text => check_token_uri(text, settings.text("url").trim())
                 .and_then(|()| key(text, SCOPE))
-                .map(Self::Key)
+                .map(|key| Self::Key(Box::new(key)))
                 .map_err(|why| Invalid::new(CREDENTIALS.name, why)),
         }
     }
@@ -104,11 +104,11 @@ fn key(text: &str, scope: &str) -> Result<ServiceAccountTokenCredentialProvider,
     }
 
     let field = |name: &str| json[name].as_str().filter(|value| !value.is_empty());
-    let client_email = field("client_email").ok_or("has no `client_email`")?.to_owned();
+    let client_email = field("client_email").ok_or("has no `client_email`")?;
     let private_key = field("private_key").filter(|pem| rsa_key(pem.as_bytes()).is_some());
-    let private_key = private_key.ok_or("has no RSA key in `private_key`")?.to_owned();
+    let private_key = private_key.ok_or("has no RSA key in `private_key`")?;
 
-    let account = ServiceAccount { private_key, client_email };
+    let account = ServiceAccount::new(client_email, private_key);
     let provider = ServiceAccountTokenCredentialProvider::new(account).with_scope(scope);
     match field("token_uri") {
         Some(uri) => provider.with_token_uri(uri).map_err(|_| "has an invalid `token_uri`"),
@@ -148,7 +148,8 @@ fn token(
     source: &'static str,
     loaded: reqsign_core::Result<Option<Credential>>,
 ) -> Result<Found<Token>, String> {
-    let token = loaded.map_err(|error| explain(source, &error))?.and_then(|found| found.token);
+    let found = loaded.map_err(|error| explain(source, &error))?;
+    let token = found.as_ref().and_then(Credential::token).cloned();
     let credential = token.ok_or_else(|| format!("{source} gave no access token"))?;
     Ok(Found { credential, source })
 }

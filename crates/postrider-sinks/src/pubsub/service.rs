@@ -87,7 +87,7 @@ impl PubSub {
             .header(header::CONTENT_TYPE, "application/json");
         if let Some(Found { credential, source }) = found {
             let invalid = |_| Failure::new(Cause::Login, format!("{source} gave an invalid token"));
-            let value = HeaderValue::try_from(format!("Bearer {}", credential.access_token));
+            let value = HeaderValue::try_from(format!("Bearer {}", credential.access_token()));
             request = request.header(header::AUTHORIZATION, value.map_err(invalid)?);
         }
 
@@ -213,7 +213,7 @@ fn refusal(error: &Value, id: &str, found: Option<&Found<Token>>) -> Failure {
     let status = error["status"].as_str().unwrap_or_default();
     let mut said = format!("{status}: {}", error["message"].as_str().unwrap_or_default());
     if let Some(found) = found {
-        said = said.replace(&found.credential.access_token, postrider_core::settings::HIDDEN);
+        said = said.replace(found.credential.access_token(), postrider_core::settings::HIDDEN);
     }
 
     let said = first_line(&said);

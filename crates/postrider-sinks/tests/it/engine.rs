@@ -21,7 +21,7 @@ pub(crate) fn eager(name: &str, sink: SinkKind, settings: Settings) -> Subscript
 
 /// Returns the key of the `n`th event, such that each key has twice the events of the next.
 pub(crate) fn skewed_key(n: i64) -> String {
-    format!("key-{}", n & -n)
+    format!("key-{}", n.isolate_lowest_one())
 }
 
 /// A migrated database with the external type `a.b`.

@@ -12,7 +12,7 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::{ServerConfig, crypto};
+use tokio_rustls::rustls::ServerConfig;
 
 use crate::kafka_broker::{Topic, broker_file};
 
@@ -77,7 +77,7 @@ fn acceptor() -> TlsAcceptor {
     let certificate = CertificateDer::from_pem_file(broker_file("tls.crt")).unwrap();
     let key = PrivateKeyDer::from_pem_file(broker_file("tls.key")).unwrap();
 
-    let config = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
+    let config = ServerConfig::builder_with_provider(Arc::new(postrider_tls::provider()));
     let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     Arc::new(config.with_single_cert(vec![certificate], key).unwrap()).into()
 }

@@ -49,7 +49,7 @@ pub(super) fn build<'a>(
     while let Some(last) = chain.last().filter(|last| !last.is_self_issued())
         && chain.len() < MAX_LENGTH
         && let Some(root) = roots.iter().find(|root| {
-            root.fields.subject == last.fields.issuer
+            root.fields.subject() == last.fields.issuer()
                 && !chain.contains(root)
                 && root.may_issue(chain.len() - 1, true)
                 && last.signed.is_signed_by(root, algorithms)

@@ -14,7 +14,8 @@ use crate::x509::Certificate;
 
 pub(super) fn check(leaf: &Certificate, host: &ServerName<'_>) -> Result<(), CertificateError> {
     let is_address = matches!(host, ServerName::IpAddress(_));
-    let extension = leaf.fields.get::<SubjectAltName>().or(Err(CertificateError::BadEncoding))?;
+    let extension =
+        leaf.fields.get_extension::<SubjectAltName>().or(Err(CertificateError::BadEncoding))?;
 
     let mut names = Vec::new();
     let mut uses_common_name = true;

@@ -41,7 +41,7 @@ impl RevocationList {
                 this_update: reader.decode()?,
                 next_update: reader.decode()?,
                 revoked: reader.decode()?,
-                extensions: reader.context_specific(TagNumber::N0, TagMode::Explicit)?,
+                extensions: reader.context_specific(TagNumber(0), TagMode::Explicit)?,
             })
         })
     }
@@ -66,12 +66,12 @@ pub(super) fn check(
     for (certificate, issuer) in chain.iter().zip(chain.iter().skip(1).chain(own_issuer)) {
         let mut is_covered = lists.is_empty();
         for list in lists.iter().filter(|list| {
-            list.issuer == issuer.fields.subject
+            list.issuer == *issuer.fields.subject()
                 && issuer.allows(KeyUsages::CRLSign)
                 && list.signed.is_signed_by(issuer, algorithms)
         }) {
             let mut revoked = list.revoked.iter().flatten();
-            if revoked.any(|entry| entry.serial_number == certificate.fields.serial_number) {
+            if revoked.any(|entry| entry.serial_number == *certificate.fields.serial_number()) {
                 return Err(CertificateError::Revoked);
             }
             is_covered |= list.is_conclusive(now);

@@ -4,9 +4,8 @@ use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, CustomExtension, DnType, IsCa, KeyPair,
     KeyUsagePurpose, SigningKey as _,
 };
-use x509_cert::Version;
-use x509_cert::der::asn1::BitString;
-use x509_cert::der::{Decode as _, Encode as _};
+use x509_cert::der::asn1::{Any, BitString};
+use x509_cert::der::{Decode as _, Encode as _, Tagged as _};
 
 use super::*;
 
@@ -40,14 +39,18 @@ fn issue(name: &str, issuer: Option<&Issuer>, change: Change) -> Issuer {
 
 /// Rewrites a certificate as version 1. Without a signer, it keeps its signature.
 fn version_1(certificate: &Issuer, signer: Option<&Issuer>) -> CertificateDer<'static> {
-    let mut parsed = x509_cert::Certificate::from_der(certificate.der()).expect("parsed");
-    parsed.tbs_certificate.version = Version::V1;
-    parsed.tbs_certificate.extensions = None;
+    let mut envelope = Vec::<Any>::from_der(certificate.der()).expect("parsed");
+    let mut fields: Vec<Any> = envelope[0].decode_as().expect("fields");
+    // That leaves out the version and the extensions.
+    fields.retain(|field| !field.tag().is_context_specific());
+    envelope[0] = Any::encode_from(&fields).expect("encoded");
+
     if let Some(signer) = signer {
-        let signature = signer.key().sign(&parsed.tbs_certificate.to_der().expect("encoded"));
-        parsed.signature = BitString::from_bytes(&signature.expect("signed")).expect("bits");
+        let signature = signer.key().sign(&fields.to_der().expect("encoded"));
+        let bits = BitString::from_bytes(&signature.expect("signed")).expect("bits");
+        envelope[2] = Any::encode_from(&bits).expect("encoded");
     }
-    parsed.to_der().expect("encoded").into()
+    envelope.to_der().expect("encoded").into()
 }
 
 fn verdict(leaf: &CertificateDer<'_>, middle: &Issuer, root: &Issuer) -> String {

@@ -11,7 +11,9 @@ use diesel::pg::Pg;
 use diesel::query_builder::{AstPass, Query, QueryFragment, QueryId};
 use diesel::result::{DatabaseErrorKind, Error as DieselError, QueryResult};
 use diesel::sql_types::{Nullable, Text};
-use diesel_async::{AsyncPgConnection, RunQueryDsl};
+use diesel_async::AsyncPgConnection;
+use diesel_async::methods::LoadQuery;
+use futures_util::TryStreamExt as _;
 
 use super::{Transaction, TransactionError};
 
@@ -42,7 +44,10 @@ impl Transaction for AsyncPgConnection {
         sql: &str,
         params: &[Option<&str>],
     ) -> Result<Option<String>, TransactionError> {
-        Ok(Call { sql, params }.get_result::<Option<String>>(self).await?)
+        // From Diesel 2.4, `get_result` needs a trait that Diesel 2.3 lacks.
+        let rows =
+            LoadQuery::<_, Option<String>>::internal_load(Call { sql, params }, self).await?;
+        Ok(Box::pin(rows).try_next().await?.ok_or(DieselError::NotFound)?)
     }
 }
 

@@ -1,7 +1,6 @@
 //! Notifies a database's followers of ended jobs and log entries, while it has any.
 //! `follower.rs` describes their side.
 
-use std::convert::Infallible;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -44,7 +43,7 @@ impl Followers {
 
 impl Store {
     /// Passes on the news.
-    pub(crate) async fn notify_followers(&self) -> Infallible {
+    pub(crate) async fn notify_followers(&self) -> ! {
         loop {
             self.followers.news.notified().await;
             // Followers also poll.

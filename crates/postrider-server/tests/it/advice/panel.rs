@@ -32,7 +32,7 @@ impl Panel {
         let url = ready["http_url"].as_str().unwrap().to_owned();
 
         // Only the first call installs it, and all install the same.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = postrider_tls::provider().install_default();
         let mut client = reqwest::Client::builder();
         if site.program.count("select count(*) from postrider.access_token").await > 0 {
             let name = uuid::Uuid::new_v4();

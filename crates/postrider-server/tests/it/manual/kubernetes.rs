@@ -72,7 +72,7 @@ async fn the_pod_starts_with_least_privileges_and_outlives_its_database() {
     let mut running = Running::spawn(shell.command(&serve));
     let ready: Value = serde_json::from_str(&running.wait_for("http_url").await).unwrap();
 
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = postrider_tls::provider().install_default();
     let client = reqwest::Client::new();
     let url = ready["http_url"].as_str().unwrap();
     // Requests inside a cluster are not addressed to localhost.

@@ -136,7 +136,7 @@ impl Shop {
         let subscribe = subscribe.replace("topic=orders", &format!("topic={topic}"));
         Shell::new().with("DATABASE_URL", &orders.program.db.url()).ok(&subscribe).await;
 
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = postrider_tls::provider().install_default();
         let http = reqwest::Client::builder().no_proxy().timeout(PATIENCE).build().unwrap();
         let orders_url = String::new();
         let mut shop =

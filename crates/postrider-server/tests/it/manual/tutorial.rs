@@ -84,7 +84,7 @@ async fn follow(language: &str, shell: Shell) {
     let mut reader = Reader::new(shell);
     reader.follow(&steps(language)).await;
 
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = postrider_tls::provider().install_default();
     let event = format!("{}/events/2", reader.printed("http://127.0.0.1:"));
     wait_until("the panel shows both recipients", PATIENCE, async || {
         let html = reqwest::get(&event).await.unwrap().text().await.unwrap();

@@ -5,7 +5,6 @@
 //! so that it cannot send them later, behind newer events of their keys.
 
 use std::collections::{HashMap, HashSet};
-use std::convert::Infallible;
 use std::time::Duration;
 
 use postrider_core::Outgoing;
@@ -102,7 +101,7 @@ impl Kafka {
         batch: &[Outgoing],
         is_pending: &[bool],
         withdrawn: &mut Faults,
-    ) -> Infallible {
+    ) -> ! {
         while withdrawn.is_empty() {
             sleep(SILENCE_MAX).await;
             if kafka.diagnosis().is_refused_login() {

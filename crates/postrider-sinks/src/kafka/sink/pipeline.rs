@@ -1,7 +1,5 @@
 //! Sends the runs of a pipelined subscription, in the rounds that `runs` allows.
 
-use std::convert::Infallible;
-
 use postrider_core::{Answers, Event, Outcome, Outgoing};
 use rdkafka::error::RDKafkaErrorCode;
 use rdkafka::producer::{Producer as _, PurgeConfig};
@@ -160,7 +158,7 @@ impl Kafka {
 }
 
 /// Makes a gapless client that has stopped report the records that it will never send.
-async fn purge_when_stopped(kafka: &KafkaClient) -> Infallible {
+async fn purge_when_stopped(kafka: &KafkaClient) -> ! {
     loop {
         tokio::time::sleep(PURGE_INTERVAL).await;
         // A request that fails after the client has stopped returns to its queue, for ever.

@@ -63,7 +63,7 @@ impl Slots {
             Some(pack(limit, taken + got))
         };
 
-        let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, taking);
+        let _ = self.state.try_update(Ordering::AcqRel, Ordering::Acquire, taking);
         got
     }
 
@@ -72,13 +72,13 @@ impl Slots {
             let (limit, taken) = unpack(state);
             Some(pack(limit, taken.saturating_sub(slots)))
         };
-        let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, giving);
+        let _ = self.state.try_update(Ordering::AcqRel, Ordering::Acquire, giving);
     }
 
     /// Sets the limit. Returns the slots in use, which may exceed the new limit.
     fn set_limit(&self, limit: usize) -> usize {
         let change = |state| Some(pack(limit, unpack(state).1));
-        let before = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, change);
+        let before = self.state.try_update(Ordering::AcqRel, Ordering::Acquire, change);
         unpack(before.unwrap_or_else(|state| state)).1
     }
 }

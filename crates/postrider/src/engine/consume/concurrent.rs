@@ -177,10 +177,7 @@ async fn may_follow(
 }
 
 /// Returns prefetched jobs as soon as they are cancelled or the session drains. Never resolves.
-async fn return_unwanted(
-    supervisor: &Supervisor,
-    prefetched: &mut Vec<SupervisedJob>,
-) -> std::convert::Infallible {
+async fn return_unwanted(supervisor: &Supervisor, prefetched: &mut Vec<SupervisedJob>) -> ! {
     let status = &supervisor.session.status;
     let is_unwanted = |job: &SupervisedJob, status: &Status| {
         status.phase != Phase::Working || job.is_cancelled(status)

@@ -5,7 +5,6 @@
 mod polls;
 
 use std::collections::HashMap;
-use std::convert::Infallible;
 use std::future::{Future, pending, poll_fn};
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -203,7 +202,7 @@ impl Line {
 
     /// Only a call that is polled answers, so a wait that the handler has put aside does not
     /// suspend the job.
-    async fn answer_probes(&self) -> Infallible {
+    async fn answer_probes(&self) -> ! {
         let mut probes = self.probe.subscribe();
         loop {
             let probe = probes.wait_for(Option::is_some).await.map_or(None, |probe| *probe);

@@ -1,8 +1,6 @@
 //! Alerts, backlog limits and housekeeping for an owned database, which may have no engine for
 //! days.
 
-use std::convert::Infallible;
-
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
@@ -32,14 +30,9 @@ pub(super) struct DatabaseUpkeep {
 
 impl DatabaseUpkeep {
     /// Runs rounds until the future is dropped.
-    pub(super) async fn run(
-        &self,
-        service: &Service,
-        server: &Server,
-        store: &Store,
-    ) -> Infallible {
+    pub(super) async fn run(&self, service: &Service, server: &Server, store: &Store) -> ! {
         if !service.duties.maintains {
-            return std::future::pending().await;
+            std::future::pending::<!>().await;
         }
 
         // A process takes all its databases at once, so the first round comes at a random time.

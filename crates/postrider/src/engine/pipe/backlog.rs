@@ -1,6 +1,5 @@
 //! Tells a worker of the backlog, for the metrics of its application.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use postrider_core::EventType;
@@ -19,8 +18,8 @@ pub(super) async fn report(
     link: &Link,
     own_types: &[EventType],
     pause: Option<Duration>,
-) -> Infallible {
-    let Some(pause) = pause else { return std::future::pending().await };
+) -> ! {
+    let Some(pause) = pause else { std::future::pending::<!>().await };
     loop {
         // The engine's loops already warn of a database that is away.
         if let Err(error) = send(&admin, link, own_types).await {

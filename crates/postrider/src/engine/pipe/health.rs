@@ -1,6 +1,5 @@
 //! Tells a worker whether its engine is ready, for the worker's own health probe.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use crate::admin::Admin;
@@ -13,8 +12,8 @@ const CHECK_TIMEOUT: Duration = Duration::from_secs(3);
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 
 /// Sends the troubles at once, and again after each `pause`. Without one, it sends nothing.
-pub(super) async fn report(observer: Observer, link: &Link, pause: Option<Duration>) -> Infallible {
-    let Some(pause) = pause else { return std::future::pending().await };
+pub(super) async fn report(observer: Observer, link: &Link, pause: Option<Duration>) -> ! {
+    let Some(pause) = pause else { std::future::pending::<!>().await };
     let admin = Admin::of_engine(observer.store.clone());
     loop {
         let answer = tokio::time::timeout(CHECK_TIMEOUT, admin.now()).await;

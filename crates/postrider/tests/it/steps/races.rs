@@ -113,7 +113,7 @@ async fn a_condition_beats_a_sleep_only_if_its_change_came_first() {
         let is_first_run = job.headers().is_empty();
         let wait = Wait::new("a", job.id().to_string(), 100 * HOUR);
         let changed = async {
-            let check = async { Ok(Some(true).filter(|_| !is_first_run)) };
+            let check = async { Ok((!is_first_run).then_some(true)) };
             steps.wait_until("changed", wait, check).await.map(drop)
         };
         let race = steps.race("r").branch("changed", changed);

@@ -306,7 +306,7 @@ impl<C: Caller> Judge<'_, C> {
         let Some(lease) = self.run.lease.filter(|_| self.steps_at_most.is_none()) else {
             return Ok(());
         };
-        let version = Some(self.run.version).filter(|_| !self.run.is_rehearsal);
+        let version = (!self.run.is_rehearsal).then_some(self.run.version);
         let steps = self.run.store.load_steps(lease, version).await?;
 
         self.steps_at_most = Some(steps.finished.len());
@@ -461,7 +461,7 @@ impl<C: Caller> Judge<'_, C> {
             // The calls of a stored race's winner follow, and tell when that has ended.
             let is_stored_race = kind == Kind::Race && matches!(rank, Rank::Stored(_));
             let end = End { at: ended_at, is_of_wait: kind != Kind::Step };
-            let end = Some(end).filter(|_| !is_stored_race);
+            let end = (!is_stored_race).then_some(end);
             self.calls.note_return_in(&branch, LastCall { name, has_failed }, end);
         }
 

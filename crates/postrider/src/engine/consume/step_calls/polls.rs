@@ -4,7 +4,6 @@
 //! next poll.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 use std::time::Duration;
@@ -65,7 +64,7 @@ impl Polls {
     }
 
     /// Wakes all calls, but once a period at most, however many do this.
-    pub(super) async fn find_parked(&self, tell: impl Fn(Request)) -> Infallible {
+    pub(super) async fn find_parked(&self, tell: impl Fn(Request)) -> ! {
         loop {
             sleep(WAKE_EVERY).await;
 

@@ -60,11 +60,10 @@ impl Checkpoint {
         let (watermark, pairs) = numbers.split_first()?;
         let mut checkpoint = Self { watermark: *watermark, drawn: *watermark, ..Self::default() };
 
-        for pair in pairs.chunks_exact(2) {
+        for pair in pairs.as_chunks::<2>().0 {
             match *pair {
                 [ENDED, above] => checkpoint.search_above(above),
                 [id, above] => checkpoint.open.push(Open { id, above }),
-                _ => {}
             }
         }
         Some(checkpoint)
