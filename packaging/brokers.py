@@ -10,18 +10,17 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import urlencode
 
 from project import ROOT, require, tool
 from sandbox import TIMEOUT
 
-T = TypeVar("T")
 HOST = "127.0.0.1"
 AWS_REGION, AWS_ACCOUNT = "eu-west-1", "123456789012"
 
 
-def wait_for(what: str, attempt: Callable[[], T | None]) -> T:
+def wait_for[T](what: str, attempt: Callable[[], T | None]) -> T:
     deadline = time.monotonic() + TIMEOUT
     while (found := attempt()) is None:
         require(time.monotonic() < deadline, f"timed out waiting for {what}")

@@ -6,7 +6,7 @@ import sys
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import uvloop
 
@@ -21,7 +21,6 @@ URL = os.environ["DATABASE_URL"]
 WARM_UP_SECONDS = 0.5
 
 Order = dict[str, Any]
-Connection = TypeVar("Connection")
 
 
 def tuned(**settings: int) -> dict[str, Any]:
@@ -43,7 +42,7 @@ def step_result(payload: Order) -> object:
     return {"order": payload["id"], "status": "done"}
 
 
-class System(ABC, Generic[Connection]):
+class System[Connection](ABC):
     """A job queue under test."""
 
     handled = 0

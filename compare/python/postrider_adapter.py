@@ -10,13 +10,13 @@ import json
 import sys
 from asyncio.subprocess import PIPE
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import asyncpg
 from adapter import FETCH, FETCHES, STEPS, URL, Order, System, step_result, tuned
 from postrider_client import App, Job, Worker
 
-Connection: TypeAlias = "asyncpg.Connection[Any]"
+type Connection = asyncpg.Connection[Any]
 
 app = App()
 

@@ -54,7 +54,7 @@ async fn lint_python() -> anyhow::Result<()> {
     for check in [
         "ruff format --no-cache --config=clients/python/pyproject.toml --check",
         "ruff check --no-cache --config=clients/python/pyproject.toml",
-        "mypy --strict --python-version=3.11 --cache-dir=target/mypy",
+        "mypy --strict --cache-dir=target/mypy",
     ] {
         for programs in PYTHON_PROGRAMS {
             let mut python = command(PYTHON, &["-m"]);
@@ -74,7 +74,7 @@ async fn lint_python() -> anyhow::Result<()> {
 /// Only the standard library differs between systems, so this leaves out the slow types of others.
 async fn check_python_for_other_systems() -> anyhow::Result<()> {
     for platform in ["win32", "darwin"] {
-        let mut mypy = command(PYTHON, &["-m", "mypy", "--python-version=3.11"]);
+        let mut mypy = command(PYTHON, &["-m", "mypy"]);
         mypy.args(["--no-site-packages", "--ignore-missing-imports", "--platform", platform]);
         mypy.arg(format!("--cache-dir=target/mypy/{platform}")).arg("clients/python/src");
         run_command(mypy).await?;

@@ -67,11 +67,7 @@ def type_text(annotation: object) -> Any:
     if annotation is inspect.Signature.empty:
         return annotation
 
-    drivers = import_module(f"{PACKAGE}._recording.drivers")
-    aliases = {getattr(drivers, name): name for name in CONNECTIONS}
-    if isinstance(annotation, str):
-        text = aliases.get(annotation, annotation)
-    elif typing.get_origin(annotation) is typing.Unpack:
+    if typing.get_origin(annotation) is typing.Unpack:
         text = f"Unpack[{typing.get_args(annotation)[0].__name__}]"
     else:
         text = inspect.formatannotation(annotation)

@@ -109,7 +109,7 @@ class Project:
         (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
         (self.folder / name).write_text(textwrap.dedent(text))
 
-    def start(self, *arguments: str, **settings: str) -> "subprocess.Popen[str]":
+    def start(self, *arguments: str, **settings: str) -> subprocess.Popen[str]:
         variables = os.environ | {"PYTHONPATH": compiled_package(), "POSTRIDER_SCHEMA": self.schema}
         process = subprocess.Popen(
             [sys.executable, "-Bu", *arguments],
@@ -145,14 +145,14 @@ class Project:
             assert self.rows(query) == expected
 
 
-def finished(process: "subprocess.Popen[str]", code: int = 0) -> str:
+def finished(process: subprocess.Popen[str], code: int = 0) -> str:
     """Returns the rest of the output, which ends only when the engine has exited too."""
     output, _ = process.communicate(timeout=PATIENCE)
     assert process.returncode == code, output
     return output
 
 
-def said(process: "subprocess.Popen[str]", words: str) -> str:
+def said(process: subprocess.Popen[str], words: str) -> str:
     """Reads the output up to the line with these words, and returns that line."""
     assert process.stdout
     # The whole group, because a child would keep the output open.
@@ -211,7 +211,7 @@ def quick_project(tmp_path: Path, server: Server) -> Iterator[Project]:
     project.end_processes()
 
 
-def engine_of(worker: "subprocess.Popen[str]") -> int:
+def engine_of(worker: subprocess.Popen[str]) -> int:
     return int(subprocess.check_output(["pgrep", "-P", str(worker.pid)]))
 
 

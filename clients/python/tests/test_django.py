@@ -125,7 +125,7 @@ def test_tasks_keep_djangos_contract_and_can_be_interrupted(project: Project) ->
         """
         import asyncio, sys, threading
         from asgiref.sync import sync_to_async
-        from django_tasks import task
+        from django.tasks import task
         from postrider_client.django import current_job
 
         # Counts the tasks that have finished, or begun to wait.
@@ -153,7 +153,7 @@ def test_tasks_keep_djangos_contract_and_can_be_interrupted(project: Project) ->
     )
     script = """
     import asyncio, threading
-    from django_tasks import signals
+    from django.tasks import signals
     import shop, tasks
 
     finished, threads = {}, {}

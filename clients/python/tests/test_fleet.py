@@ -166,7 +166,7 @@ def test_django_runs_each_job_under_its_alias(new_project: Project, new_fleet: D
         "shop/jobs.py",
         """
         from django.db import connections, router, transaction
-        from django_tasks import task
+        from django.tasks import task
         from postrider_client.django import app, current_alias
 
         @task

@@ -97,7 +97,7 @@ async def test_django_tasks_run_with_their_options(django: Project) -> None:
     django.write(
         "shop/tasks.py",
         """
-        from django_tasks import task
+        from django.tasks import task
 
         @task(takes_context=True)
         def add(context, a, b):

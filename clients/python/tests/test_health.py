@@ -32,7 +32,7 @@ READY = (200, {"status": "ready"})
 
 
 class Probe:
-    def __init__(self, worker: "subprocess.Popen[str]") -> None:
+    def __init__(self, worker: subprocess.Popen[str]) -> None:
         [self.url] = re.findall(r"http://\S+", said(worker, "health probes at"))
 
     def get(self, route: str) -> tuple[int, Any]:

@@ -260,7 +260,7 @@ def test_django_tasks_continue_the_trace_and_are_reported_once(
         "tasks.py",
         """
         import sentry_sdk
-        from django_tasks import task
+        from django.tasks import task
         from monitored import tracer
         from postrider_client import Snooze
         from postrider_client.django import current_job

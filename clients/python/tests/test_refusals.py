@@ -380,7 +380,7 @@ IN_DJANGO = """
     from django.http import HttpResponse
     from django.test import Client
     from django.urls import path
-    from django_tasks import task
+    from django.tasks import task
     from postrider_client import Inbox, PostriderError, Recorder, RolledBackError
 
     raises, committed = TestCase().assertRaises, []

@@ -148,7 +148,7 @@ def locked_out(project: Project) -> Iterator[str]:
     project.db.execute(f"reassign owned by {role} to current_user; drop role {role}")
 
 
-def start_script(project: Project, script: str, **variables: str) -> "subprocess.Popen[str]":
+def start_script(project: Project, script: str, **variables: str) -> subprocess.Popen[str]:
     head = """
     import os, signal, subprocess, sys, threading, time
     from postrider_client import App

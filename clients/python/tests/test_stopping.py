@@ -70,15 +70,6 @@ SHOP = """
         while True:
             time.sleep(0.01)
 
-    def gunicorn_on_python_3_12_1(**options):
-        def start_unless_exiting(thread, start=threading.Thread.start):
-            if threading._SHUTTING_DOWN:
-                raise RuntimeError("can't create new thread at interpreter shutdown")
-            start(thread)
-
-        threading.Thread.start, signals.EXIT_REFUSES_THREADS = start_unless_exiting, True
-        gunicorn(**options)
-
     kind, handler, host, grace = sys.argv[1:]
     app.job(kind, timeout=3600)(globals()[handler])
     options = {"grace": int(grace), "migrate": False, "relay": False}
@@ -91,7 +82,7 @@ SHOP = """
 
 def start(
     project: Project, handler: str, host: str, grace: int
-) -> tuple["subprocess.Popen[str]", int]:
+) -> tuple[subprocess.Popen[str], int]:
     """Returns a worker that has begun a job, and that job's id."""
     kind = f"stop.{uuid4().hex}"
     project.write("shop.py", SHOP)
@@ -172,9 +163,8 @@ async def test_a_web_server_keeps_its_own_threads_after_a_job_was_given_back(
     assert exits == []
 
 
-@pytest.mark.parametrize("host", ["gunicorn", "gunicorn_on_python_3_12_1"])
-def test_a_worker_in_a_daemon_thread_drains_at_the_exit(quick_project: Project, host: str) -> None:
-    worker, job = start(quick_project, "draining", host, grace=600)
+def test_a_worker_in_a_daemon_thread_drains_at_the_exit(quick_project: Project) -> None:
+    worker, job = start(quick_project, "draining", "gunicorn", grace=600)
     worker.terminate()
     assert "Traceback" not in finished(worker)
 

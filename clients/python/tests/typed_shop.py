@@ -10,7 +10,17 @@ from dataclasses import dataclass
 from typing import assert_type
 
 import psycopg
-from postrider_client import App, ChildFailed, Event, Job, LogEntry, Schedule, Winner
+from postrider_client import (
+    App,
+    ChildFailed,
+    Event,
+    EventType,
+    Job,
+    JobStatus,
+    LogEntry,
+    Schedule,
+    Winner,
+)
 
 app = App(strict=True)
 paid = app.event("order.paid", int)
@@ -95,3 +105,11 @@ async def follow_async(job_id: int) -> None:
     assert_type(await ticket.result_async(job_id), str)
     async for entry in ticket.follow_async(job_id):
         assert_type(entry, LogEntry)
+
+
+def widen(winner: Winner[int], status: JobStatus[int]) -> tuple[Winner[object], JobStatus[object]]:
+    return winner, status
+
+
+def narrow(anything: EventType[object]) -> EventType[int]:
+    return anything  # type: ignore[return-value]

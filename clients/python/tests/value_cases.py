@@ -198,5 +198,5 @@ def is_same(sent: Any, arrived: Any) -> bool:
     if isinstance(sent, dict):
         return sent.keys() == arrived.keys() and all(is_same(sent[k], arrived[k]) for k in sent)
     if isinstance(sent, list | tuple):
-        return len(sent) == len(arrived) and all(map(is_same, sent, arrived))
+        return len(sent) == len(arrived) and all(map(is_same, sent, arrived, strict=True))
     return bool(sent == arrived)

@@ -28,7 +28,7 @@ from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from datetime import datetime
-from typing import Any, Generic, Literal, Protocol, TypeVar, overload, runtime_checkable
+from typing import Any, Literal, Protocol, overload, runtime_checkable
 
 from ._app.app import App
 from ._app.program import Program, failure
@@ -47,11 +47,9 @@ from ._recording.event import Event, to_event
 
 __all__ = ["EnqueuedJob", "Run", "Testing", "temporary_database"]
 
-T = TypeVar("T")
-
 
 @dataclass(frozen=True, kw_only=True)
-class EnqueuedJob(Generic[T]):
+class EnqueuedJob[T]:
     """A job in the test's database, finished or not, as `Testing.enqueued` returns it."""
 
     id: int
@@ -264,7 +262,7 @@ class Testing:
         return runs
 
     @overload
-    def recorded(self, connection: Connection, of: EventType[T]) -> list[Event[T]]: ...
+    def recorded[T](self, connection: Connection, of: EventType[T]) -> list[Event[T]]: ...
     @overload
     def recorded(self, connection: Connection, of: str | None = None) -> list[Event]: ...
     def recorded(self, connection: Connection, of: Any = None) -> list[Event]:
@@ -280,7 +278,7 @@ class Testing:
         return self._events(drivers.run(connection, self._list("recorded")), of)
 
     @overload
-    async def recorded_async(
+    async def recorded_async[T](
         self, connection: AsyncConnection, of: EventType[T]
     ) -> list[Event[T]]: ...
     @overload
@@ -292,7 +290,7 @@ class Testing:
         return self._events(await drivers.run_async(connection, self._list("recorded")), of)
 
     @overload
-    def enqueued(self, connection: Connection, of: JobKind[T, Any]) -> list[EnqueuedJob[T]]: ...
+    def enqueued[T](self, connection: Connection, of: JobKind[T, Any]) -> list[EnqueuedJob[T]]: ...
     @overload
     def enqueued(self, connection: Connection, of: str | None = None) -> list[EnqueuedJob[Any]]: ...
     def enqueued(self, connection: Connection, of: Any = None) -> list[EnqueuedJob[Any]]:
@@ -309,7 +307,7 @@ class Testing:
         return self._jobs(drivers.run(connection, self._list("enqueued")), of)
 
     @overload
-    async def enqueued_async(
+    async def enqueued_async[T](
         self, connection: AsyncConnection, of: JobKind[T, Any]
     ) -> list[EnqueuedJob[T]]: ...
     @overload

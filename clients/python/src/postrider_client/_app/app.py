@@ -10,7 +10,7 @@ import socket
 import threading
 from collections.abc import AsyncIterator, Callable, Mapping
 from dataclasses import replace
-from typing import Any, Literal, TypeVar, Unpack, overload
+from typing import Any, Literal, Unpack, overload
 
 from .._base.duration import DAY, Duration, seconds
 from .._base.errors import invalid, reject_unknown
@@ -53,10 +53,6 @@ from .rehearsal import Rehearsal, to_rehearsal
 from .run_options import DEADLINE, GRACE, RunOptions
 from .run_report import RunReport, to_run_report
 from .session import Session, Work
-
-T = TypeVar("T")
-R = TypeVar("R")
-F = TypeVar("F", bound=Callable[[Any], object])
 
 HEALTH_EVERY_MS = 1000
 
@@ -161,7 +157,7 @@ class App:
         self._on_health: Callable[[list[str]], None] | None = None
 
     @overload
-    def event(
+    def event[T](
         self,
         name: str,
         model: type[T],
@@ -229,7 +225,7 @@ class App:
         self._declare("types", {"name": name, "exposure": exposure, "version": version, **fields})
         return defined
 
-    def job(
+    def job[T, R](
         self, name: str, **policy: Unpack[Policy]
     ) -> Callable[[Callable[[Job[T]], R]], JobKind[T, R]]:
         """Returns a decorator that declares a job kind, with the decorated function as its handler.
@@ -294,7 +290,7 @@ class App:
 
         return register
 
-    def subscription(
+    def subscription[T, R](
         self, name: str, *types: EventType[T] | str, **options: Unpack[SubscriptionOptions]
     ) -> Callable[[Callable[[Delivery[T]], R]], Callable[[Delivery[T]], R]]:
         """Returns a decorator that subscribes the decorated function to events.
@@ -328,7 +324,7 @@ class App:
         """
         return self._subscribe(name, types, options, takes_batch=False)
 
-    def batch_subscription(
+    def batch_subscription[T, R](
         self,
         name: str,
         *types: EventType[T] | str,
@@ -362,7 +358,7 @@ class App:
         size: SubscriptionOptions = {} if batch is None else {"batch": batch}
         return self._subscribe(name, types, {**options, **size}, takes_batch=True)
 
-    def _subscribe(
+    def _subscribe[F: Callable[[Any], object]](
         self,
         name: str,
         types: tuple[EventType[Any] | str, ...],
@@ -404,7 +400,7 @@ class App:
 
         return register
 
-    def periodic(
+    def periodic[T](
         self,
         kind: JobKind[T, Any],
         cron: str,
@@ -590,7 +586,7 @@ class App:
         self._require_stopped()
         self._renames.append({"former": former, "name": name})
 
-    def around(self, hook: Hook) -> Hook:
+    def around[F: Hook](self, hook: F) -> F:
         """Adds a hook that runs around each handler. Use it as a decorator.
 
         A hook is a generator that gets the `Job` or `Delivery`, and yields once. The handler runs

@@ -20,7 +20,7 @@ BACKOFF_MAX = 10
 CHECK_RELOADER_EVERY = 1
 
 # The workers that were started and not stopped, also those that wait for a fork or a restart.
-STARTED: list["Background"] = []
+STARTED: list[Background] = []
 
 
 class Background:
@@ -41,7 +41,7 @@ class Background:
         """The process that has the worker's thread. A fork has only a copy of this object."""
 
     @staticmethod
-    def of(app: object) -> list["Background"]:
+    def of(app: object) -> list[Background]:
         return [each for each in STARTED.copy() if each._app is app and each._is_here()]
 
     @staticmethod
@@ -91,7 +91,7 @@ class Background:
     def _is_here(self) -> bool:
         return self._pid in (None, os.getpid())
 
-    def _replaces(self, earlier: "Background") -> bool:
+    def _replaces(self, earlier: Background) -> bool:
         """A reload makes a new app. One app may also have a worker for each of its queues."""
         own, other = self._work, earlier._work
         if own.program.target() != other.program.target():

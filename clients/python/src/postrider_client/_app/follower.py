@@ -137,7 +137,7 @@ class Tries:
         return reply
 
 
-def resolve_from_thread(future: "asyncio.Future[bytes | Ended]", answer: bytes | Ended) -> None:
+def resolve_from_thread(future: asyncio.Future[bytes | Ended], answer: bytes | Ended) -> None:
     def resolve() -> None:
         if not future.done():
             future.set_result(answer)

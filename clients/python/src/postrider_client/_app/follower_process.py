@@ -34,7 +34,7 @@ NO_REPLY = b'{"result":"timed_out","hint":"The engine did not reply. Check the d
 
 CALLS = itertools.count(1)
 # The engines of this process, and in a fork also those of its parent.
-LIVING: set["FollowerProcess"] = set()
+LIVING: set[FollowerProcess] = set()
 
 
 @dataclass(frozen=True)

@@ -80,7 +80,7 @@ class Program:
     origin: Origin | None = field(default=None, compare=False)
     identity: str | None = None
 
-    def identified(self) -> "Program":
+    def identified(self) -> Program:
         """Returns a program that refuses any other database than its origin's. This may block."""
         if self.origin is None or self.fleet:
             return self
@@ -96,7 +96,7 @@ class Program:
         """Returns the schema and the URL of the main database."""
         return self.schema, self.database_url or os.environ.get("DATABASE_URL")
 
-    def without_fleet(self) -> "Program":
+    def without_fleet(self) -> Program:
         return replace(self, fleet=None)
 
     def variables(self) -> dict[str, str]:
@@ -123,7 +123,7 @@ class Program:
             start = f'{start[:-1]},"password_callback":true}}'
         return f'{start[:-1]},"fleet":true}}' if self.fleet else start
 
-    def start(self, *arguments: str) -> "subprocess.Popen[bytes]":
+    def start(self, *arguments: str) -> subprocess.Popen[bytes]:
         variables = self.variables()
         with starting_program() as program:
             # The engine must get no Ctrl-C before the worker has decided.

@@ -70,4 +70,5 @@ def to_rehearsal(line: dict[str, Any] | None) -> Rehearsal:
     names = RehearsalFinding.__dataclass_fields__
     findings = [RehearsalFinding(**{n: each[n] for n in names}) for each in line["findings"]]
     fields = {name: line[name] for name in Rehearsal.__dataclass_fields__}
-    return Rehearsal(**fields | {"findings": findings})
+    fields["findings"] = findings
+    return Rehearsal(**fields)

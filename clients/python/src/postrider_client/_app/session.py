@@ -16,7 +16,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
 from queue import SimpleQueue
-from typing import IO, Any, TypeVar, cast
+from typing import IO, Any, cast
 
 from .._base.fleet import Database, to_database
 from .._base.greenlets import new_queue
@@ -37,8 +37,6 @@ from .passwords import Passwords
 from .program import Program, failure
 from .reading import reading_answer
 from .verdict import answer_line
-
-M = TypeVar("M", Job, Delivery)
 
 READ_BYTES = 256 * 1024
 # The seconds that handlers get to end after the engine was killed.
@@ -314,7 +312,7 @@ class Session:
         deliveries = (self._leased(to_delivery(each), each) for each in fields["deliveries"])
         return Batch(deliveries, pipelined=handler.is_pipelined)
 
-    def _leased(self, message: M, fields: dict[str, Any]) -> M:
+    def _leased[M: (Job, Delivery)](self, message: M, fields: dict[str, Any]) -> M:
         work, database = self.work, fields.get("database")
         message.database = to_database(database, self._main) if database else self._main
         message._lease = Lease(

@@ -12,7 +12,7 @@ from .errors import EngineError
 OWN_LOOPS: WeakSet[asyncio.AbstractEventLoop] = WeakSet()
 
 
-def new_queue() -> "queue.SimpleQueue[Any]":
+def new_queue() -> queue.SimpleQueue[Any]:
     """Looks the class up anew, because under `--preload` gevent's patches follow our import."""
     return queue.SimpleQueue()
 

@@ -12,9 +12,7 @@ import subprocess
 import sys
 from collections.abc import Coroutine
 from pathlib import Path
-from typing import Any, NoReturn, Self, TypeVar
-
-T = TypeVar("T")
+from typing import Any, NoReturn, Self
 
 # `APART_FROM_TERMINAL` has the options of `Popen` that keep Ctrl-C from a child. `STOPPED_CODE` is
 # the exit code of a process that a stop has reached before it handled signals.
@@ -51,7 +49,7 @@ def keep_waking(loop: asyncio.AbstractEventLoop) -> None:
     loop.call_later(WAKE_EVERY, keep_waking, loop)
 
 
-def run_on_new_loop(coroutine: Coroutine[Any, Any, T]) -> T:
+def run_on_new_loop[T](coroutine: Coroutine[Any, Any, T]) -> T:
     """Like `asyncio.run`, on the kind of event loop that a worker has."""
     if sys.platform == "win32":
         with new_runner() as runner:
@@ -136,11 +134,11 @@ if sys.platform == "win32":
     class Link:
         """One end of a pipe to a parent or child. Windows does not reliably pass on a socket."""
 
-        def __init__(self, end: "PipeConnection[Any, Any]") -> None:
+        def __init__(self, end: PipeConnection[Any, Any]) -> None:
             self._end = end
 
         @classmethod
-        def start(cls, command: list[str], variable: str) -> tuple[Self, "subprocess.Popen[bytes]"]:
+        def start(cls, command: list[str], variable: str) -> tuple[Self, subprocess.Popen[bytes]]:
             ours, theirs = Pipe()
             with theirs:
                 os.set_handle_inheritable(theirs.fileno(), True)
@@ -186,7 +184,7 @@ else:
             self._end = end
 
         @classmethod
-        def start(cls, command: list[str], variable: str) -> tuple[Self, "subprocess.Popen[bytes]"]:
+        def start(cls, command: list[str], variable: str) -> tuple[Self, subprocess.Popen[bytes]]:
             """Starts a child, which finds the number of its end in an environment variable.
 
             It leads a group of its own. In a mere group, a debugger could not read the terminal.

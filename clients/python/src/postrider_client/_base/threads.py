@@ -1,10 +1,8 @@
 """Threads for handlers. Unlike those of an executor, a stuck one cannot keep the process alive."""
 
 import logging
-import sys
 import threading
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from queue import SimpleQueue
 
 from .greenlets import new_queue
@@ -12,21 +10,12 @@ from .greenlets import new_queue
 # What a framework has to release in each thread before it ends.
 CLEANUPS: list[Callable[[], object]] = []
 
-# These versions start no thread once the main thread has ended, though a worker may still drain.
-EXIT_REFUSES_THREADS = (3, 12) <= sys.version_info < (3, 12, 3)
-
-
-def is_refused_at_exit(error: RuntimeError) -> bool:
-    return "new thread at interpreter shutdown" in str(error)
-
 
 def start_thread(target: Callable[[], object], name: str = "postrider") -> bool:
     """Starts a daemon thread. Returns false if the process's exit refuses it."""
     try:
         threading.Thread(target=target, name=name, daemon=True).start()
-    except RuntimeError as error:
-        if not is_refused_at_exit(error):
-            raise
+    except PythonFinalizationError:
         return False
     return True
 
@@ -57,22 +46,6 @@ class LazyEvent(threading.Event):
     def _made(self) -> threading.Event:
         # Atomic, so that all threads get the same one.
         return self._event or vars(self).setdefault("_event", threading.Event())
-
-
-class LastingExecutor(ThreadPoolExecutor):
-    """Works on with the threads that it has, where the process's exit refuses new ones."""
-
-    def start_threads(self) -> None:
-        together = threading.Barrier(self._max_workers)
-        for work in [self.submit(together.wait) for _ in range(self._max_workers)]:
-            work.result()
-
-    def _adjust_thread_count(self) -> None:
-        try:
-            super()._adjust_thread_count()
-        except RuntimeError as error:
-            if not is_refused_at_exit(error) or not self._threads:
-                raise
 
 
 class Threads:

@@ -10,7 +10,7 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterator
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from .._base.errors import InvalidError, invalid
 from .._base.fleet import MAIN
@@ -40,7 +40,7 @@ BATCH_HAS_NO_OUTPUT = (
 # The kinds and subscriptions of whose dropped values this process has warned.
 HANDLERS_WARNED_OF: set[str] = set()
 
-Hook = TypeVar("Hook", bound=Callable[[Job | Delivery], Iterator[None] | AsyncIterator[None]])
+type Hook = Callable[[Job | Delivery], Iterator[None] | AsyncIterator[None]]
 
 
 def log_by_default() -> None:
@@ -96,7 +96,7 @@ class Handler:
         takes_batch: bool = False,
         completes_in_transaction: bool = False,
         is_pipelined: bool = False,
-    ) -> "Handler":
+    ) -> Handler:
         # Not an error, because a process that only enqueues never calls the handler.
         if problem := call_problem(function):
             log.warning(

@@ -59,7 +59,8 @@ class LogEntry:
 
 def to_log_entry(fields: dict[str, Any]) -> LogEntry:
     known = {name: fields[name] for name in LogEntry.__dataclass_fields__}
-    return LogEntry(**known | {"at": datetime.fromisoformat(fields["at"])})
+    known["at"] = datetime.fromisoformat(fields["at"])
+    return LogEntry(**known)
 
 
 class Asker(Protocol):

@@ -1,7 +1,7 @@
 """A job kind together with its handler, and the methods that wait for one of its jobs."""
 
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
-from typing import Any, TypeVar, overload
+from typing import Any, overload
 
 from .._base.duration import Duration
 from .._base.fleet import Database
@@ -10,16 +10,12 @@ from .._values.annotations import output_type
 from .following import Asker, FollowedJob, LogEntry
 from .messages import Job
 
-T = TypeVar("T")
-R = TypeVar("R")
-Awaited = TypeVar("Awaited")
-
 RESULT_TIMEOUT = 30
 FOLLOW_TIMEOUT = 300
 PLAIN_OUTPUT = "Change it, or read plain JSON from `status(…).output`."
 
 
-class JobKind(Kind[T, R]):
+class JobKind[T, R](Kind[T, R]):
     """A job kind whose handler takes arguments of type `T` and returns an `R`.
 
     The decorator `App.job` puts this in the place of the handler. With it you enqueue, find,
@@ -36,7 +32,7 @@ class JobKind(Kind[T, R]):
         return self.function(job)
 
     @overload
-    def result(
+    def result[Awaited](
         self: Kind[T, Coroutine[Any, Any, Awaited]],
         job_id: int,
         *,
@@ -99,7 +95,7 @@ class JobKind(Kind[T, R]):
         return job.output(reply, parse)
 
     @overload
-    async def result_async(
+    async def result_async[Awaited](
         self: Kind[T, Coroutine[Any, Any, Awaited]],
         job_id: int,
         *,

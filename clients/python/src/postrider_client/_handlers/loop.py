@@ -13,9 +13,7 @@ import traceback
 from collections.abc import Callable, Coroutine, Generator
 from concurrent.futures import Executor, Future
 from contextvars import ContextVar
-from typing import Any, TypeVar, cast
-
-T = TypeVar("T")
+from typing import Any, cast
 
 log = logging.getLogger("postrider_client")
 
@@ -26,7 +24,7 @@ BLOCK_LOGGED = 1
 EXCUSES_MAX = 3
 EXCUSED_ATTEMPTS_MAX = 100_000
 
-CURRENT: ContextVar["Usage | None"] = ContextVar("postrider_usage", default=None)
+CURRENT: ContextVar[Usage | None] = ContextVar("postrider_usage", default=None)
 
 
 class Watch:
@@ -46,7 +44,7 @@ class Watch:
         vars(loop).update(run_in_executor=self._follow_work, _postrider_watch=self)
 
     @classmethod
-    def of_running_loop(cls) -> "Watch":
+    def of_running_loop(cls) -> Watch:
         loop = asyncio.get_running_loop()
         return vars(loop).get("_postrider_watch") or cls(loop)
 
@@ -74,7 +72,7 @@ class Watch:
             return self._task_factory(loop, coroutine, **options)
         return asyncio.Task(coroutine, loop=loop, **options)
 
-    def _follow_work(self, executor: Executor | None, func: Callable[..., T], *args: Any) -> Any:
+    def _follow_work[T](self, executor: Executor | None, func: Callable[..., T], *args: Any) -> Any:
         """Notes a handler's work in an executor, which goes on when its future is cancelled."""
         usage = CURRENT.get()
         if usage is None:
@@ -124,7 +122,7 @@ class Usage:
         ongoing = 0 if usage is self else time.monotonic() - since
         return self.watch.blocked + ongoing - self._blocked_before - self.blocked
 
-    def follow(self, work: Future[T]) -> Future[T]:
+    def follow[T](self, work: Future[T]) -> Future[T]:
         self.work.add(work)
         work.add_done_callback(self.work.discard)
         return work
@@ -142,7 +140,7 @@ class Usage:
             log.warning("%s blocked the event loop for %.1f s; %s", self.name(), seconds, advice)
 
 
-class Watched(Coroutine[Any, Any, T]):
+class Watched[T](Coroutine[Any, Any, T]):
     """Times a handler's coroutine between its awaits, and keeps it from ending the event loop."""
 
     __slots__ = ("_coroutine", "_usage")

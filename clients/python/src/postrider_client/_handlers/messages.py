@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, Generic
+from typing import Any
 from uuid import UUID, uuid4, uuid5
 
 from .._base.errors import EngineError, invalid
@@ -20,7 +20,7 @@ from .._recording.drivers import (
     run_in_transaction,
     run_in_transaction_async,
 )
-from .._recording.event import Event, T, to_event
+from .._recording.event import Event, to_event
 from .._steps import requests
 from .._steps.child_methods import ChildMethods
 from .._steps.job_log import Level
@@ -29,7 +29,7 @@ from .._steps.lease import Lease
 BATCH_MAX = 1000
 
 # What an app's handler is working on, in its thread or task and in those that inherit its context.
-RUNNING: "ContextVar[Job | Delivery | None]" = ContextVar("postrider_job", default=None)
+RUNNING: ContextVar[Job | Delivery | None] = ContextVar("postrider_job", default=None)
 
 
 @dataclass(kw_only=True)
@@ -266,7 +266,7 @@ class Message(ChildMethods):
             raise RuntimeError("the job is completed: report progress before `complete`")
         return self._lease_for_steps()
 
-    def _new_step(self) -> "NewStep":
+    def _new_step(self) -> NewStep:
         return NewStep(self)
 
     def _held_alone(self) -> Lease:
@@ -333,7 +333,7 @@ Message.is_last_attempt = LastAttempt()  # type: ignore[assignment]
 
 
 @dataclass(kw_only=True)
-class Delivery(Message, Generic[T]):
+class Delivery[T = Any](Message):
     """What the handler of a subscription gets: one attempt to deliver an event.
 
     Annotate the parameter as `Delivery[T]`, where `T` is the type of the payload. A delivery is a
@@ -352,7 +352,7 @@ class Delivery(Message, Generic[T]):
     """
     subscription: str = field(default="", compare=False)
     """The name of the subscription, for example for a hook that serves many handlers."""
-    batch: "Batch[T] | None" = field(default=None, init=False, repr=False, compare=False)
+    batch: Batch[T] | None = field(default=None, init=False, repr=False, compare=False)
     """The batch that contains this delivery if a batch handler gets it, and otherwise None."""
     _job_id: int | None = field(default=None, repr=False, compare=False)
 
@@ -360,7 +360,7 @@ class Delivery(Message, Generic[T]):
         return self.event.tenant
 
 
-class Batch(Generic[T]):
+class Batch[T = Any]:
     """What the handler of `App.batch_subscription` gets: the deliveries of one call.
 
     | The handler | Effect |
@@ -531,7 +531,7 @@ class Batch(Generic[T]):
 
 
 @dataclass(kw_only=True)
-class Job(Message, Generic[T]):
+class Job[T = Any](Message):
     """What the handler of a job kind gets: one attempt to run an enqueued job.
 
     Annotate the parameter as `Job[T]`, where `T` is the type of the `arguments`.

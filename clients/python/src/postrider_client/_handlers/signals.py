@@ -18,7 +18,6 @@ from typing import Any, NoReturn
 from .._base.greenlets import hide_from_greenlets
 from .._base.platform import STOP_SIGNALS, die_of, new_runner
 from .._base.subprocesses import kill_descendants
-from .._base.threads import EXIT_REFUSES_THREADS, LastingExecutor, is_refused_at_exit
 from .call import Call, log
 from .monitoring import flush
 
@@ -142,23 +141,16 @@ def stopping_at_exit(stop: Callable[[], None]) -> Iterator[None]:
 
 @contextlib.contextmanager
 def lasting_runner() -> Iterator[asyncio.Runner]:
-    """Makes an event loop whose executor still works in a drain at the process's exit."""
+    """Makes an event loop that can be closed even at the process's exit."""
     runner = new_runner()
     hide_from_greenlets(runner.get_loop())
-    if EXIT_REFUSES_THREADS and threading.current_thread() is not threading.main_thread():
-        executor = LastingExecutor(thread_name_prefix="asyncio")
-        executor.start_threads()
-        runner.get_loop().set_default_executor(executor)
 
     try:
         yield runner
     finally:
-        try:
+        # asyncio wants a thread to wait for the executor, which the exit does too.
+        with contextlib.suppress(PythonFinalizationError):
             runner.close()
-        except RuntimeError as error:
-            # asyncio wants a thread to wait for the executor, which the exit does too.
-            if not is_refused_at_exit(error):
-                raise
 
 
 def run_until_signal(

@@ -7,13 +7,13 @@ import ssl
 import threading
 import time
 from collections.abc import Callable, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from typing import Any
 from urllib.parse import urlsplit
 
 from .._base.errors import RejectedError, invalid
-from .._base.threads import LastingExecutor
 from .._values.json import dumps, loads
 
 TIMEOUT = 10
@@ -52,7 +52,7 @@ class Api:
             self._headers["Authorization"] = f"Bearer {token}"
         self._parse_float = parse_float
         # Not the loop's executor: handlers could fill that one, and leases would then expire.
-        self._threads = LastingExecutor(THREADS_MAX, "postrider-http")
+        self._threads = ThreadPoolExecutor(THREADS_MAX, "postrider-http")
         self._local = threading.local()
         self._connections: list[HTTPConnection] = []
         self._warned_at: dict[tuple[str, str], float] = {}

@@ -16,7 +16,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import partial
-from typing import Any, Literal, TypeVar, cast
+from typing import Any, Literal, cast
 
 from .._base.duration import DAY, HOUR, Duration, seconds
 from .._base.errors import RejectedError, invalid
@@ -34,10 +34,6 @@ from .acknowledgements import RECEIPTS_MAX, Answers
 from .attempt import DONE, RETURNED, STOPPING, Attempt, Outcome
 from .client import Api, UnavailableError, backoff
 from .presence import Presence
-
-JobHandler = TypeVar("JobHandler", bound=Callable[[Job], object])
-EventHandler = TypeVar("EventHandler", bound=Callable[[Delivery], object])
-BatchHandler = TypeVar("BatchHandler", bound=Callable[[Batch], object])
 
 # A pull is never abandoned, since it may have leased jobs. Short pulls keep stops quick.
 WAIT_MS = 1000
@@ -178,7 +174,9 @@ class Worker:
         self._is_stopping = False
         self._stopped, self._idle = asyncio.Event(), asyncio.Event()
 
-    def job(self, kind: str, *, concurrency: int = 4) -> Callable[[JobHandler], JobHandler]:
+    def job[F: Callable[[Job], object]](
+        self, kind: str, *, concurrency: int = 4
+    ) -> Callable[[F], F]:
         """Returns a decorator that registers the decorated function as the handler of a job kind.
 
         The handler takes one `Job`. Its timeout and attempts are those of the kind on the server.
@@ -193,15 +191,15 @@ class Worker:
             RuntimeError: The worker was already started.
         """
 
-        def register(handler: JobHandler) -> JobHandler:
+        def register(handler: F) -> F:
             self._add(Source("kinds", kind, Handler.of(handler), concurrency))
             return handler
 
         return register
 
-    def subscription(
+    def subscription[F: Callable[[Delivery], object]](
         self, name: str, *, concurrency: int = 4, timeout: Duration = SUBSCRIPTION_TIMEOUT
-    ) -> Callable[[EventHandler], EventHandler]:
+    ) -> Callable[[F], F]:
         """Returns a decorator that registers the decorated function for a subscription.
 
         The handler takes one `Delivery`.
@@ -219,20 +217,20 @@ class Worker:
         """
         limit = own_timeout(timeout)
 
-        def register(handler: EventHandler) -> EventHandler:
+        def register(handler: F) -> F:
             self._add(Source("subscriptions", name, Handler.of(handler), concurrency, limit))
             return handler
 
         return register
 
-    def batch_subscription(
+    def batch_subscription[F: Callable[[Batch], object]](
         self,
         name: str,
         *,
         batch: int,
         concurrency: int = 4,
         timeout: Duration = SUBSCRIPTION_TIMEOUT,
-    ) -> Callable[[BatchHandler], BatchHandler]:
+    ) -> Callable[[F], F]:
         """Returns a decorator that registers a function which handles many events in one call.
 
         The handler takes one `Batch`. A delivery that has failed before comes in a call of its own.
@@ -254,14 +252,14 @@ class Worker:
         limit = own_timeout(timeout)
         size = min(batch, RECEIPTS_MAX)
 
-        def register(function: BatchHandler) -> BatchHandler:
+        def register(function: F) -> F:
             handler = Handler.of(function, takes_batch=True)
             self._add(Source("subscriptions", name, handler, concurrency, limit, size))
             return function
 
         return register
 
-    def around(self, hook: Hook) -> Hook:
+    def around[F: Hook](self, hook: F) -> F:
         """Adds a hook that runs around each handler. Use it as a decorator.
 
         A hook is a generator that yields once, where the handler runs. `App.around` has the rules

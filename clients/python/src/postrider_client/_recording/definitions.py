@@ -21,9 +21,8 @@ from .recorder import (
 from .schedule import Schedule, ScheduleChange, ScheduleOptions
 from .status import Cancellation, JobStatus
 
+# With a type parameter, an `EventType[object]` would pass for an `EventType[int]`.
 T = TypeVar("T")
-R_co = TypeVar("R_co", covariant=True)
-Awaited = TypeVar("Awaited")
 
 
 class Definition:
@@ -45,8 +44,8 @@ class Definition:
         return checked_payload(self._parse, value, place, self._codec)
 
 
-class Kind(Definition, Generic[T, R_co]):
-    """What a `JobKind` is without its handler, which takes a `T` and returns `R_co`."""
+class Kind[T, R](Definition):
+    """What a `JobKind` is without its handler, which takes a `T` and returns `R`."""
 
     _parse_output: Parser | None = None
 
@@ -106,8 +105,8 @@ class Kind(Definition, Generic[T, R_co]):
         return await self._async_recorder.enqueue_many(connection, self._jobs(arguments, options))
 
     @overload
-    def status(
-        self: "Kind[Any, Coroutine[Any, Any, Awaited]]",
+    def status[Awaited](
+        self: Kind[Any, Coroutine[Any, Any, Awaited]],
         connection: Connection,
         job_id: int,
         *,
@@ -116,7 +115,7 @@ class Kind(Definition, Generic[T, R_co]):
     @overload
     def status(
         self, connection: Connection, job_id: int, *, tenant: str = ""
-    ) -> JobStatus[R_co] | None: ...
+    ) -> JobStatus[R] | None: ...
     def status(self, connection: Connection, job_id: int, *, tenant: str = "") -> JobStatus | None:
         """Returns the state of a job, or None if this kind and tenant have no job with the id.
 
@@ -146,8 +145,8 @@ class Kind(Definition, Generic[T, R_co]):
         return self._recorder.cancel_job(connection, job_id, tenant=tenant, kind=self.name)
 
     @overload
-    async def status_async(
-        self: "Kind[Any, Coroutine[Any, Any, Awaited]]",
+    async def status_async[Awaited](
+        self: Kind[Any, Coroutine[Any, Any, Awaited]],
         connection: AsyncConnection,
         job_id: int,
         *,
@@ -156,7 +155,7 @@ class Kind(Definition, Generic[T, R_co]):
     @overload
     async def status_async(
         self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
-    ) -> JobStatus[R_co] | None: ...
+    ) -> JobStatus[R] | None: ...
     async def status_async(
         self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
     ) -> JobStatus | None:
@@ -309,7 +308,7 @@ class Kind(Definition, Generic[T, R_co]):
     def _output_type(self) -> Any:
         raise NotImplementedError
 
-    def _call_directly(self, **fields: Any) -> R_co:
+    def _call_directly(self, **fields: Any) -> R:
         """Calls the handler with a job of these fields, which no engine knows."""
         raise NotImplementedError
 
@@ -334,7 +333,7 @@ class Kind(Definition, Generic[T, R_co]):
         return [{"kind": self.name, "arguments": each, **options} for each in checked]
 
 
-class EventType(Definition, Generic[T]):
+class EventType(Definition, Generic[T]):  # noqa: UP046
     """An event type whose payload is a `T`. Get one from `App.event`.
 
     Record events with it, and pass it to `App.subscription` and `Job.wait_for_event`, which then

@@ -10,7 +10,7 @@ import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, cast
+from typing import TYPE_CHECKING, Any, Protocol, cast
 
 from .._base.errors import invalid, translated
 from .._values.json import DEFAULT_CODEC, Codec
@@ -29,17 +29,15 @@ class DbApiConnection(Protocol):
     def commit(self) -> None: ...
 
 
-Connection: TypeAlias = """(
-    DbApiConnection | sqlalchemy.Connection | orm.Session | orm.scoped_session[Any]
-)"""
-AsyncConnection: TypeAlias = """(
+type Connection = DbApiConnection | sqlalchemy.Connection | orm.Session | orm.scoped_session[Any]
+type AsyncConnection = (
     psycopg.AsyncConnection[Any]
     | asyncpg.Connection[Any]
     | asyncpg.pool.PoolConnectionProxy[Any]
     | async_orm.AsyncConnection
     | async_orm.AsyncSession
     | async_orm.async_scoped_session[Any]
-)"""
+)
 
 
 @dataclass(frozen=True)

@@ -3,24 +3,14 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Generic
+from typing import Any
 from uuid import UUID
 
 from .._values.json import loads
 
-if TYPE_CHECKING:
-    # `typing` supports defaults only from Python 3.13.
-    from typing_extensions import TypeVar
-
-    T = TypeVar("T", default=Any)
-else:
-    from typing import TypeVar
-
-    T = TypeVar("T")
-
 
 @dataclass(kw_only=True)
-class Event(Generic[T]):
+class Event[T = Any]:
     """A recorded event, as found in `Delivery.event` and returned by `Job.wait_for_event`.
 
     `T` is the type of its payload.

@@ -10,7 +10,6 @@ from typing import (
     NotRequired,
     Protocol,
     TypedDict,
-    TypeVar,
     Unpack,
     cast,
 )
@@ -24,8 +23,6 @@ from .drivers import AsyncConnection, Call, Connection, quote, run, run_async
 from .propagation import add_trace
 from .schedule import SCHEDULES_PER_PAGE, Schedule, ScheduleChange, ScheduleOptions, to_schedule
 from .status import Cancellation, GroupCancellation, GroupStatus, JobState, JobStatus
-
-Status = TypeVar("Status", JobStatus, GroupStatus)
 
 ID_TENANT_KIND = "(input ->> 0)::bigint, input ->> 1, input ->> 2"
 KIND_KEY_TENANT = "input ->> 0, input ->> 1, input ->> 2"
@@ -280,7 +277,7 @@ def type_name(type: AnyEventType | str) -> object:
     return type if isinstance(type, str) else getattr(type, "name", type)
 
 
-def status(model: type[Status], rows: list[str]) -> Status | None:
+def status[Status: (JobStatus, GroupStatus)](model: type[Status], rows: list[str]) -> Status | None:
     if not rows:
         return None
     row = loads(rows[0])

@@ -2,10 +2,9 @@
 
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Generic, Literal, TypedDict
+from typing import Any, Literal, TypedDict
 
 from .._values.json import loads
-from .event import T
 
 # The most rows that one call of `list_schedules` returns.
 SCHEDULES_PER_PAGE = 1000
@@ -34,7 +33,7 @@ class ScheduleOptions(TypedDict, total=False):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Schedule(Generic[T]):
+class Schedule[T = Any]:
     """A stored schedule, as `JobKind.schedules` and `Recorder.list_schedules` return it."""
 
     id: int

@@ -3,21 +3,11 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Generic, Literal, Self, cast
+from typing import Any, Literal, Self, cast
 
 from .._base.errors import EndReason
 from .._values.models import Parser
 from .._values.outputs import read_output
-
-if TYPE_CHECKING:
-    # `typing` supports defaults only from Python 3.13.
-    from typing_extensions import TypeVar
-
-    R_co = TypeVar("R_co", covariant=True, default=Any)
-else:
-    from typing import TypeVar
-
-    R_co = TypeVar("R_co", covariant=True)
 
 JobState = Literal["pending", "running", "completed", "discarded", "cancelled"]
 Cancellation = Literal["cancelled", "asked_to_stop", "already_finished", "not_found"]
@@ -25,7 +15,7 @@ GroupCancellation = Literal["cancelled", "already_finished", "not_found"]
 
 
 @dataclass(frozen=True, kw_only=True)
-class JobStatus(Generic[R_co]):
+class JobStatus[R = Any]:
     """The state of an enqueued job, as `JobKind.status` and `Recorder.job_status` return it."""
 
     # These have slots, so that they are no part of `vars`, `asdict`, a comparison or a pickle.
@@ -56,7 +46,7 @@ class JobStatus(Generic[R_co]):
     """The stored text of the job's last error, or None if it has none or has completed."""
 
     @property
-    def typed_output(self) -> R_co | None:
+    def typed_output(self) -> R | None:
         """The output as the return type of the kind's handler, or None while the job has none.
 
         Only a status from `JobKind.status` knows that type. One from a `Recorder` gives plain JSON.
@@ -67,7 +57,7 @@ class JobStatus(Generic[R_co]):
         output = self.output
         if parser and output is not None:
             output = read_output(parser(), output, "the job")
-        return cast("R_co | None", output)
+        return cast("R | None", output)
 
     @property
     def reason(self) -> EndReason | None:

@@ -1,15 +1,12 @@
 """The methods with which a job or delivery runs other jobs as its children."""
 
 from collections.abc import Coroutine, Iterable
-from typing import Any, TypeVar, Unpack, overload
+from typing import Any, Unpack, overload
 
 from .._recording.definitions import Kind
 from .child_step import ChildOptions, ChildStep
 from .children import Children
 from .step_methods import StepMethods
-
-A = TypeVar("A")
-R = TypeVar("R")
 
 
 class ChildMethods(StepMethods):
@@ -17,7 +14,7 @@ class ChildMethods(StepMethods):
         raise NotImplementedError
 
     @overload
-    def call(
+    def call[A, R](
         self,
         name: str,
         kind: Kind[A, Coroutine[Any, Any, R]],
@@ -25,7 +22,7 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> R: ...
     @overload
-    def call(
+    def call[A, R](
         self,
         name: str,
         kind: Kind[A, R],
@@ -33,7 +30,7 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> R: ...
     @overload
-    def call(
+    def call[A, R](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -43,7 +40,7 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> R: ...
     @overload
-    def call(
+    def call[A](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -52,7 +49,7 @@ class ChildMethods(StepMethods):
         model: Any = ...,
         **options: Unpack[ChildOptions],
     ) -> Any: ...
-    def call(
+    def call[A](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -95,7 +92,7 @@ class ChildMethods(StepMethods):
         return output
 
     @overload
-    async def call_async(
+    async def call_async[A, R](
         self,
         name: str,
         kind: Kind[A, Coroutine[Any, Any, R]],
@@ -103,7 +100,7 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> R: ...
     @overload
-    async def call_async(
+    async def call_async[A, R](
         self,
         name: str,
         kind: Kind[A, R],
@@ -111,7 +108,7 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> R: ...
     @overload
-    async def call_async(
+    async def call_async[A, R](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -121,7 +118,7 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> R: ...
     @overload
-    async def call_async(
+    async def call_async[A](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -130,7 +127,7 @@ class ChildMethods(StepMethods):
         model: Any = ...,
         **options: Unpack[ChildOptions],
     ) -> Any: ...
-    async def call_async(
+    async def call_async[A](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -148,7 +145,7 @@ class ChildMethods(StepMethods):
         return output
 
     @overload
-    def map(
+    def map[A, R](
         self,
         name: str,
         kind: Kind[A, Coroutine[Any, Any, R]],
@@ -156,11 +153,11 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> Children[R]: ...
     @overload
-    def map(
+    def map[A, R](
         self, name: str, kind: Kind[A, R], items: Iterable[A], **options: Unpack[ChildOptions]
     ) -> Children[R]: ...
     @overload
-    def map(
+    def map[A, R](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -170,7 +167,7 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> Children[R]: ...
     @overload
-    def map(
+    def map[A](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -179,7 +176,7 @@ class ChildMethods(StepMethods):
         model: Any = ...,
         **options: Unpack[ChildOptions],
     ) -> Children[Any]: ...
-    def map(
+    def map[A](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -220,7 +217,7 @@ class ChildMethods(StepMethods):
         return self._children(ChildStep(name, kind, items, model, options))
 
     @overload
-    async def map_async(
+    async def map_async[A, R](
         self,
         name: str,
         kind: Kind[A, Coroutine[Any, Any, R]],
@@ -228,11 +225,11 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> Children[R]: ...
     @overload
-    async def map_async(
+    async def map_async[A, R](
         self, name: str, kind: Kind[A, R], items: Iterable[A], **options: Unpack[ChildOptions]
     ) -> Children[R]: ...
     @overload
-    async def map_async(
+    async def map_async[A, R](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -242,7 +239,7 @@ class ChildMethods(StepMethods):
         **options: Unpack[ChildOptions],
     ) -> Children[R]: ...
     @overload
-    async def map_async(
+    async def map_async[A](
         self,
         name: str,
         kind: Kind[A, Any] | str,
@@ -251,7 +248,7 @@ class ChildMethods(StepMethods):
         model: Any = ...,
         **options: Unpack[ChildOptions],
     ) -> Children[Any]: ...
-    async def map_async(
+    async def map_async[A](
         self,
         name: str,
         kind: Kind[A, Any] | str,

@@ -1,7 +1,7 @@
 """The results of a job's children, which the engine sends one page at a time."""
 
 from collections.abc import AsyncIterator, Iterator
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from .._base.errors import StepError
 from .._base.outcomes import ChildFailed
@@ -11,12 +11,10 @@ from . import requests
 from .channel import Channel
 from .lease import Lease
 
-R = TypeVar("R")
-
 Page = list[dict[str, Any]]
 
 
-class Children(Generic[R]):
+class Children[R]:
     """What `Job.map` returns: for each item in order, its child's output or a `ChildFailed`.
 
     Iterate over it, in a coroutine with `async for`. `len` gives the number of children.
@@ -102,7 +100,7 @@ def channel_of(lease: Lease) -> Channel:
     return lease.channel
 
 
-def output_of(entry: R | ChildFailed) -> R:
+def output_of[R](entry: R | ChildFailed) -> R:
     if isinstance(entry, ChildFailed):
         raise entry
     return entry

@@ -19,13 +19,13 @@ from .channel import Channel
 from .lease import Lease
 from .open_call import PLACE, OpenCall, Place
 
-R_co = TypeVar("R_co", covariant=True)
-
 Branch = Callable[[], Any]
+# With a type parameter, pyright would not take a `Winner[int]` for a `Winner[object]`.
+R_co = TypeVar("R_co", covariant=True)
 
 
 @dataclass(frozen=True)
-class Winner(Generic[R_co]):
+class Winner(Generic[R_co]):  # noqa: UP046
     """What `Job.race` returns: the branch that ended first."""
 
     branch: str

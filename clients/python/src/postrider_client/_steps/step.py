@@ -61,7 +61,7 @@ class Step:
         self._request = requests.step(work.name, max_attempts, timeout)
         self._has_attempts = max_attempts is not None or timeout is not None
 
-    def run(self, connection: "Connection | None") -> Any:
+    def run(self, connection: Connection | None) -> Any:
         if (lease := self._lease) is None:
             return self._work.read(self._attempt())
 
@@ -79,7 +79,7 @@ class Step:
                 result = self._run_in(lease, call, connection)
         return self._work.read(result)
 
-    async def run_async(self, connection: "AsyncConnection | None") -> Any:
+    async def run_async(self, connection: AsyncConnection | None) -> Any:
         if (lease := self._lease) is None:
             return self._work.read(await self._attempt_async())
 
@@ -104,7 +104,7 @@ class Step:
     def _noting_cut(self, channel: Channel) -> Iterator[None]:
         try:
             yield
-        except (Exception, Suspended, asyncio.CancelledError):
+        except Exception, Suspended, asyncio.CancelledError:
             try:
                 self._obey()
             except Interrupted:
@@ -133,7 +133,7 @@ class Step:
         await call.announce_async(requests.saved(self._name), is_last=True)
         return result
 
-    def _attempt(self, connection: "Connection | None" = None, transaction: str = "") -> str:
+    def _attempt(self, connection: Connection | None = None, transaction: str = "") -> str:
         """Does the work, and returns its result as JSON."""
         try:
             if connection is None or not self._has_attempts:
@@ -150,7 +150,7 @@ class Step:
             raise
 
     async def _attempt_async(
-        self, connection: "AsyncConnection | None" = None, transaction: str = ""
+        self, connection: AsyncConnection | None = None, transaction: str = ""
     ) -> str:
         try:
             if connection is None or not self._has_attempts:

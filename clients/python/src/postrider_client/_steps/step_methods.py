@@ -3,7 +3,7 @@
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from datetime import datetime
-from typing import Any, TypeAlias, TypeVar, TypeVarTuple, overload
+from typing import Any, overload
 
 from .._base.duration import Duration
 from .._base.errors import InvalidError, invalid
@@ -17,10 +17,7 @@ from .race import Race, Winner
 from .step import Step
 from .work import StepWork
 
-R = TypeVar("R")
-As = TypeVarTuple("As")
-
-Types: TypeAlias = EventType[Any] | str | Sequence[EventType[Any] | str]
+Types = EventType[Any] | str | Sequence[EventType[Any] | str]
 
 
 class StepMethods:
@@ -31,12 +28,12 @@ class StepMethods:
         raise NotImplementedError
 
     @overload
-    def step(
+    def step[R](
         self,
         name: str,
         function: Callable[[], object],
         *,
-        connection: "Connection | None" = ...,
+        connection: Connection | None = ...,
         model: type[R],
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
@@ -47,28 +44,28 @@ class StepMethods:
         name: str,
         function: Callable[[], object],
         *,
-        connection: "Connection | None" = ...,
+        connection: Connection | None = ...,
         model: Any = ...,
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
     ) -> Any: ...
     @overload
-    def step(
+    def step[*As, R](
         self,
         name: str,
         function: Callable[[*As], R],
         *arguments: *As,
-        connection: "Connection | None" = ...,
+        connection: Connection | None = ...,
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
     ) -> R: ...
     @overload
-    def step(
+    def step[*As, R](
         self,
         name: str,
         function: Callable[[*As], object],
         *arguments: *As,
-        connection: "Connection | None" = ...,
+        connection: Connection | None = ...,
         model: type[R],
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
@@ -78,7 +75,7 @@ class StepMethods:
         name: str,
         function: Callable[..., object],
         *arguments: Any,
-        connection: "Connection | None" = None,
+        connection: Connection | None = None,
         model: Any = Any,
         max_attempts: int | None = None,
         timeout: Duration | None = None,
@@ -148,12 +145,12 @@ class StepMethods:
             return step.run(connection)
 
     @overload
-    async def step_async(
+    async def step_async[R](
         self,
         name: str,
         function: Callable[[], object],
         *,
-        connection: "AsyncConnection | None" = ...,
+        connection: AsyncConnection | None = ...,
         model: type[R],
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
@@ -164,38 +161,38 @@ class StepMethods:
         name: str,
         function: Callable[[], object],
         *,
-        connection: "AsyncConnection | None" = ...,
+        connection: AsyncConnection | None = ...,
         model: Any = ...,
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
     ) -> Any: ...
     @overload
-    async def step_async(
+    async def step_async[*As, R](
         self,
         name: str,
         function: Callable[[*As], Awaitable[R]],
         *arguments: *As,
-        connection: "AsyncConnection | None" = ...,
+        connection: AsyncConnection | None = ...,
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
     ) -> R: ...
     @overload
-    async def step_async(
+    async def step_async[*As, R](
         self,
         name: str,
         function: Callable[[*As], R],
         *arguments: *As,
-        connection: "AsyncConnection | None" = ...,
+        connection: AsyncConnection | None = ...,
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
     ) -> R: ...
     @overload
-    async def step_async(
+    async def step_async[*As, R](
         self,
         name: str,
         function: Callable[[*As], object],
         *arguments: *As,
-        connection: "AsyncConnection | None" = ...,
+        connection: AsyncConnection | None = ...,
         model: type[R],
         max_attempts: int | None = ...,
         timeout: Duration | None = ...,
@@ -205,7 +202,7 @@ class StepMethods:
         name: str,
         function: Callable[..., object],
         *arguments: Any,
-        connection: "AsyncConnection | None" = None,
+        connection: AsyncConnection | None = None,
         model: Any = Any,
         max_attempts: int | None = None,
         timeout: Duration | None = None,
@@ -261,7 +258,7 @@ class StepMethods:
         await self._wait_async(name, requests.sleep(name, duration))
 
     @overload
-    def wait_for_event(
+    def wait_for_event[R](
         self,
         name: str,
         type: EventType[R],
@@ -336,7 +333,7 @@ class StepMethods:
         return awaited(name, self._wait(name, request), type)
 
     @overload
-    async def wait_for_event_async(
+    async def wait_for_event_async[R](
         self,
         name: str,
         type: EventType[R],
@@ -380,7 +377,7 @@ class StepMethods:
         return awaited(name, await self._wait_async(name, request), type)
 
     @overload
-    def wait_until(
+    def wait_until[R](
         self,
         name: str,
         check: Callable[[], object],
@@ -454,7 +451,7 @@ class StepMethods:
             return waits.wait_until(lease, work, request, self.raise_if_interrupted)
 
     @overload
-    async def wait_until_async(
+    async def wait_until_async[R](
         self,
         name: str,
         check: Callable[[], object],
@@ -500,7 +497,7 @@ class StepMethods:
             work = StepWork(lease, name, checked_function("check", check), model)
             return await waits.wait_until_async(lease, work, request, self.raise_if_interrupted)
 
-    def race(self, name: str, branches: Mapping[str, Callable[[], R]]) -> Winner[R]:
+    def race[R](self, name: str, branches: Mapping[str, Callable[[], R]]) -> Winner[R]:
         """Calls several functions side by side, each in a thread, and returns the one that ends
         first.
 
@@ -538,7 +535,7 @@ class StepMethods:
         with self._new_step() as lease:
             return Race(lease, name, branches).run()
 
-    async def race_async(
+    async def race_async[R](
         self, name: str, branches: Mapping[str, Callable[[], Awaitable[R]]]
     ) -> Winner[R]:
         """Runs several functions side by side, each in a task, and returns the one that ends first.

@@ -1,10 +1,11 @@
-"""Reads type annotations, in the spellings of every supported Python and of `typing_extensions`."""
+"""Reads type annotations, in the spellings of `typing` and of `typing_extensions`."""
 
 import dataclasses
 import functools
 import inspect
 import sys
 import typing
+from annotationlib import Format
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from types import FunctionType, MethodType, NoneType, UnionType
 from typing import Any, ForwardRef, Never, NoReturn, TypeVar, Union, get_args, get_origin
@@ -113,12 +114,7 @@ def is_required(model: Any, name: str) -> bool:
 
 def signature_of(handler: Callable[..., object], **options: Any) -> inspect.Signature:
     """Evaluates no annotation, because some may need `TYPE_CHECKING`."""
-    if sys.version_info >= (3, 14):
-        import annotationlib
-
-        options["annotation_format"] = annotationlib.Format.FORWARDREF
-
-    return inspect.signature(handler, **options)
+    return inspect.signature(handler, annotation_format=Format.FORWARDREF, **options)
 
 
 def call_problem(handler: Callable[..., object]) -> str | None:
@@ -161,7 +157,7 @@ def result_type(function: Callable[..., object]) -> Any:
 def has_signature(function: Callable[..., object]) -> bool:
     try:
         signature_of(function)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     return True
 
@@ -169,7 +165,7 @@ def has_signature(function: Callable[..., object]) -> bool:
 def first_parameter_type(handler: Callable[..., object]) -> Any:
     try:
         parameter = next(iter(signature_of(handler).parameters.values()))
-    except (StopIteration, TypeError, ValueError):
+    except StopIteration, TypeError, ValueError:
         raise invalid("handler", "must be a function that takes the job or delivery") from None
 
     names = getattr(inspect.unwrap(handler), "__globals__", {})

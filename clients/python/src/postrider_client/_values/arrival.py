@@ -91,7 +91,7 @@ def check_result(parse: Parser, value: object, text: str, codec: Codec) -> None:
 class Place:
     """A part of the value that arrived. The whole has its type and name as container and key."""
 
-    parent: "Place | None"
+    parent: Place | None
     container: Any
     key: object
 
@@ -259,7 +259,7 @@ def is_equal(sent: Any, arrived: Any) -> bool:
         # By `==`, NaN differs from itself, and so does a time in the hour that a zone repeats.
         if sent == arrived or (str(sent) == str(arrived) and not hasattr(sent, "get_secret_value")):
             return True
-    except (TypeError, ValueError):  # An array has no single answer.
+    except TypeError, ValueError:  # An array has no single answer.
         return True
 
     # Objects that are equal only to themselves cannot be compared.

@@ -115,7 +115,7 @@ def write(value: object, encode: Encode | None, strict: bool | None) -> str:
         return text
 
     first, *rest = text.split(f'"{PLACEHOLDER}"')
-    return first + "".join(map(str.__add__, verbatim, rest))
+    return first + "".join(map(str.__add__, verbatim, rest, strict=True))
 
 
 def refuse_repeated_keys(pairs: list[tuple[str, object]]) -> None:

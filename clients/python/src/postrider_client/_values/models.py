@@ -180,7 +180,7 @@ def scalar_parser(model: Any) -> Parser:
         try:
             if type(value) in sources:
                 return convert(value)
-        except (ValueError, ArithmeticError):
+        except ValueError, ArithmeticError:
             pass
         raise mismatch(place, "null" if model is NoneType else model)
 
@@ -215,7 +215,7 @@ def is_written_as(result: Any, value: Any) -> bool:
             json.dumps(each, sort_keys=True, default=float)
             for each in (loads(Codec(strict=True).dumps(result)), value)
         )
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     return again == given
 

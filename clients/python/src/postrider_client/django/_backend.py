@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
 from importlib.util import find_spec
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, cast
 
 from asgiref.sync import sync_to_async
 from django.core.exceptions import ImproperlyConfigured
@@ -26,14 +26,14 @@ from ._aliases import current_alias
 from ._app import app
 from ._request import TASK_HEADERS
 
-if TYPE_CHECKING or not find_spec("django.tasks"):
-    from django_tasks import base, signals
-    from django_tasks.backends.base import BaseTaskBackend
-    from django_tasks.utils import normalize_json
-else:
+if TYPE_CHECKING or find_spec("django.tasks"):
     from django.tasks import base, signals
     from django.tasks.backends.base import BaseTaskBackend
     from django.utils.json import normalize_json
+else:
+    from django_tasks import base, signals
+    from django_tasks.backends.base import BaseTaskBackend
+    from django_tasks.utils import normalize_json
 
 
 @dataclass
@@ -121,8 +121,9 @@ class Attempt:
         return output
 
     def _arguments(self) -> list[Any]:
-        context = [base.TaskContext(task_result=self._result)] if self._task.takes_context else []
-        return [*context, *self._result.args]
+        if self._task.takes_context:
+            return [base.TaskContext(task_result=self._result), *self._result.args]
+        return [*self._result.args]
 
     def _start(self) -> None:
         signals.task_started.send(self._sender, task_result=self._result)
@@ -221,8 +222,8 @@ class PostriderBackend(BaseTaskBackend):
         # Django converts the arguments to JSON, or refuses them.
         invocation = Invocation(
             task.module_path,
-            normalize_json(args),
-            normalize_json(kwargs),
+            cast(list[Any], normalize_json(args)),
+            cast(dict[str, Any], normalize_json(kwargs)),
             enqueued_at=timezone.now(),
             run_after=task.run_after,
             priority=int(task.priority),
