@@ -1,10 +1,14 @@
 # The server, with every sink, as an image: docker build -f deploy/Dockerfile -t postrider .
 # After `cargo xtask package`, add `--build-context program=target/portable` to use the packages'
 # program instead of compiling it again.
-FROM rust:1.95-slim-bookworm AS build
+FROM python:3.15-slim-trixie AS build
+COPY --from=node:26-trixie-slim /usr/local /usr/local
+COPY --from=rust:1.100-slim-trixie /usr/local /usr/local
+ENV RUSTUP_HOME=/usr/local/rustup CARGO_HOME=/usr/local/cargo PATH=/usr/local/cargo/bin:$PATH
+RUN apt-get update && apt-get install --yes --no-install-recommends gcc libatomic1 libc6-dev
 WORKDIR /src
 COPY . .
-# The task installs what it needs besides Rust: Python, Zig, and make and Perl for the Kafka client.
+# The task installs what else it needs: Zig, and make and Perl for the Kafka client.
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/src/target \
     cargo xtask package program && cp -R target/portable /portable

@@ -45,7 +45,7 @@ jobs:
       # The build of PostgreSQL that brings its own libraries comes from npm's registry.
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - run: echo "NPM_CONFIG_REGISTRY=$(npm config get registry)" >>"$GITHUB_ENV"
       - name: Give the checkout and Rust to a plain user

@@ -17,7 +17,7 @@ defaults:
     shell: bash
 
 env:
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
   # Trusted publishing needs 11.5.1, and staging 11.15.
   NPM_VERSION: "11.19.1"
   PYTHONUTF8: "1"
@@ -35,6 +35,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - id: plan
         env:
           REGISTRIES: ${{ vars.REGISTRIES }}
@@ -58,9 +61,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
-        with:
-          python-version: "3.13"
+      - uses: ./.github/actions/toolchains
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target ${{ matrix.rust }}
       # Only Linux needs the tools that xtask installs.
       - if: runner.os == 'Linux'
@@ -96,6 +97,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchains
       - uses: actions/download-artifact@v6
         with:
           pattern: program-*
@@ -104,7 +106,7 @@ jobs:
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
           sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends libc6-arm64-cross mingw-w64-common python3-venv qemu-user
+          sudo apt-get install --yes --no-install-recommends libc6-arm64-cross mingw-w64-common qemu-user
       - name: Package the programs and the libraries
         run: |
           programs=(target/program-*/postrider*)
@@ -131,16 +133,7 @@ jobs:
           # Cargo cannot install from a shallow clone.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-python@v6
-        with:
-          python-version: "3.13"
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 24
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
+      - uses: ./.github/actions/toolchains
       - uses: actions/download-artifact@v6
         with:
           name: dist
@@ -159,8 +152,8 @@ jobs:
         if: matrix.is_musl
         run: |
           docker run --rm --init --volume "$PWD:/postrider" --workdir /postrider \
-            --env NPM_VERSION --env PYTHONUTF8 --env PYTHONUNBUFFERED python:3.13-alpine sh -euc '
-              apk add --no-cache binutils maven nodejs npm openjdk17-jdk postgresql
+            --env NPM_VERSION --env PYTHONUTF8 --env PYTHONUNBUFFERED python:3.15-alpine sh -euc '
+              apk add --no-cache binutils maven nodejs-current npm openjdk25-jdk postgresql
               npm install --global "npm@$NPM_VERSION"
               python packaging/test_install.py binaries handlers'
       # The archive brings no PostgreSQL. The Windows runner has one.
@@ -243,6 +236,9 @@ jobs:
         with:
           name: dist
           path: target/dist
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - id: crates
         if: matrix.registry == 'crates' && env.HAS_CRATES_TOKEN == 'false'
         uses: rust-lang/crates-io-auth-action@v1
@@ -264,7 +260,7 @@ jobs:
       - if: matrix.registry == 'npm'
         uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - name: Publish the npm packages
         if: matrix.registry == 'npm'

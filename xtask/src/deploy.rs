@@ -31,6 +31,9 @@ const CHECKS: &[(&str, &str)] = &[
 const COMPOSE: &str =
     "target/ci-tools/bin/check-jsonschema --builtin-schema vendor.compose-spec deploy/compose.yml";
 
+const ACTIONS: &str = "target/ci-tools/bin/check-jsonschema \
+    --builtin-schema vendor.github-actions .github/actions/*/action.yml";
+
 const WORKFLOWS: &str = "target/ci-tools/bin/check-jsonschema \
     --builtin-schema vendor.github-workflows .github/workflows/*.yml";
 
@@ -41,6 +44,7 @@ const WORKFLOWS: &str = "target/ci-tools/bin/check-jsonschema \
 /// The error of the first check that fails.
 pub(crate) async fn run() -> anyhow::Result<()> {
     run_command(shell(COMPOSE)).await?;
+    run_command(shell(ACTIONS)).await?;
     run_command(shell(WORKFLOWS)).await?;
 
     for (probe, check) in CHECKS {

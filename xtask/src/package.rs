@@ -37,7 +37,7 @@ pub(crate) async fn lint() -> anyhow::Result<()> {
     for check in [
         "ruff format --no-cache --check",
         "ruff check --no-cache",
-        "mypy --strict --python-version=3.11 --cache-dir=target/mypy",
+        "mypy --strict --cache-dir=target/mypy",
     ] {
         let mut python = command(PYTHON, &["-m"]);
         python.args(check.split(' ')).arg("packaging");
@@ -64,9 +64,6 @@ async fn lint_launcher() -> anyhow::Result<()> {
 }
 
 async fn script(path: &str, arguments: &[String]) -> anyhow::Result<()> {
-    let version = "import sys; sys.version_info >= (3, 11) or sys.exit('requires Python 3.11')";
-    run_command(command(PYTHON, &["-c", version])).await?;
-
     // No bytecode files in the repository, unbuffered output, and UTF-8 in any locale.
     let mut python = command(PYTHON, &["-Bu", "-Xutf8", path]);
     python.args(arguments);

@@ -49,9 +49,8 @@ const FOR_QUICK: [&str; 10] = [
 ];
 /// The requirements of `cargo xtask compare`: pairs of a need that its driver reports, and a
 /// requirement.
-const FOR_COMPARISON: [(&str, &str); 11] = [
+const FOR_COMPARISON: [(&str, &str); 10] = [
     ("python", "Python with venv"),
-    ("node", "Python with venv"),
     ("node", "Node.js with npm"),
     ("node-client", "Node client tools"),
     ("java", "JDK"),
@@ -217,9 +216,10 @@ pub(crate) async fn run(purpose: Purpose<'_>, anyway: bool) -> anyhow::Result<()
         install::tools(&missing).await?;
     }
 
-    let left: Vec<&str> = purpose.missing().iter().map(|need| need.name).collect();
+    let describe = |need: &&Requirement| format!("{}: {}", need.name, need.purpose);
+    let left: Vec<String> = purpose.missing().iter().map(describe).collect();
     if !left.is_empty() {
-        bail!("still not found after installation: {}", left.join(", "));
+        bail!("still missing, or too old; install these yourself:\n{}", left.join("\n"));
     }
 
     Ok(())

@@ -450,8 +450,8 @@ impl System {
         let version = String::from_utf8_lossy(&output.stdout).trim().to_owned();
         let mut numbers = version.split(['v', '.']).filter_map(|part| part.parse::<u32>().ok());
         ensure!(
-            (numbers.next(), numbers.next()) >= (Some(22), Some(18)),
-            "{} needs Node.js 22.18 or later, but `node` is {version}. Install a newer one, or \
+            numbers.next() >= Some(26),
+            "{} needs Node.js 26 or later, but `node` is {version}. Install a newer one, or \
              choose other systems with --systems",
             self.name
         );
