@@ -60,8 +60,9 @@ impl Outcome {
 impl Program {
     /// Returns the current binary from cargo's target directory.
     pub(crate) fn current(url: &str) -> Self {
+        // This test is `build/PACKAGE/HASH/out/NAME`, and the binaries are beside `build`.
         let tests = std::env::current_exe().unwrap();
-        let path = tests.parent().and_then(Path::parent).unwrap().join("postrider");
+        let path = tests.ancestors().nth(5).unwrap().join("postrider");
         let how = "run `cargo xtask test --full`, or `cargo build -p postrider-server` first";
         assert!(path.is_file(), "{} is missing: {how}", path.display());
         Self { path, url: url.to_owned() }

@@ -3,7 +3,8 @@
 //! With these arguments, rustdoc and later compiler runs reuse the built dependencies. Cargo would
 //! check them again for each run, which takes minutes.
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
+use std::fs::DirEntry;
 use std::os::unix::fs::{DirEntryExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
@@ -28,7 +29,7 @@ impl Recorded {
     /// If none were recorded, because the crate was built without the wrapper.
     pub(crate) fn of(artifact: &Path) -> anyhow::Result<Self> {
         let load = || {
-            let stem = stem_in_deps(artifact)?;
+            let stem = stem_of_original(artifact)?;
             let read = |extension| std::fs::read_to_string(stem.with_extension(extension));
             anyhow::Ok(Self::parse(&read("args")?, &read("d")?))
         };
@@ -66,20 +67,23 @@ impl Recorded {
 }
 
 /// Returns the path of the files that describe an artifact, without their extension.
-fn stem_in_deps(artifact: &Path) -> anyhow::Result<PathBuf> {
+fn stem_of_original(artifact: &Path) -> anyhow::Result<PathBuf> {
     let inode = std::fs::metadata(artifact)?.ino();
 
-    // Cargo builds the file in `deps` under a suffixed name and hard-links it to its final path.
-    for entry in artifact.with_file_name("deps").read_dir()? {
-        let entry = entry?;
-        if entry.ino() == inode {
-            let path = entry.path().with_extension("");
-            let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-            let name = if artifact.extension().is_some() { &name["lib".len()..] } else { name };
-            return Ok(path.with_file_name(name));
-        }
-    }
-    bail!("no matching file in `deps`")
+    // Cargo builds the file in `build/PACKAGE/HASH/out`, and hard-links it to its final path.
+    let units = entries(artifact.with_file_name("build")).flat_map(|each| entries(each.path()));
+    let mut outputs = units.flat_map(|unit| entries(unit.path().join("out")));
+    let original = outputs.find(|output| output.ino() == inode).context("it has no original")?;
+
+    let path = original.path().with_extension("");
+    let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    let name = if artifact.extension().is_some() { &name["lib".len()..] } else { name };
+    Ok(path.with_file_name(name))
+}
+
+/// Lists a directory. One that does not exist is empty.
+fn entries(directory: PathBuf) -> impl Iterator<Item = DirEntry> {
+    std::fs::read_dir(directory).into_iter().flatten().flatten()
 }
 
 #[cfg(test)]
