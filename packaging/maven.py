@@ -28,7 +28,7 @@ JAR_SUFFIXES = (".jar", "-sources.jar", "-javadoc.jar")
 
 GOALS = [
     "package",
-    "org.apache.maven.plugins:maven-source-plugin:3.4.0:jar-no-fork",
+    "org.apache.maven.plugins:maven-source-plugin:3.5.0:jar-no-fork",
     "org.apache.maven.plugins:maven-javadoc-plugin:3.12.0:jar",
 ]
 

@@ -129,6 +129,11 @@ def declared_members(base: type, owner: doc.Class) -> list[doc.Doc[Any]]:
     if issubclass(base, BaseException):
         declared -= vars(BaseException).keys()
 
+    # pdoc evaluates the annotations of a class without its type parameters.
+    vars(sys.modules[base.__module__]).update(
+        {each.__name__: each for each in base.__type_params__}
+    )
+
     members = doc.Class(owner.modulename, owner.qualname, base, owner.taken_from).members
     return [each for name, each in members.items() if name in declared and name[0] != "_"]
 

@@ -58,6 +58,8 @@ fn compiled(repository: &Path, source: &Path) -> io::Result<PathBuf> {
 fn compile(repository: &Path, source: &Path, output: &Path) -> io::Result<()> {
     let mut compiler = Command::new("node");
     compiler.arg(repository.join(COMPILER)).arg("--outDir").arg(output);
+    // The releases were built with a compiler that guessed this directory.
+    compiler.arg("--rootDir").arg(source.join("src"));
     compiler.arg("--project").arg(source.join("tsconfig.build.json"));
 
     let ended = compiler.output()?;

@@ -129,20 +129,12 @@ async fn breaks(then: &[PathBuf], now: &[PathBuf], dependencies: &[PathBuf]) -> 
     // Commas also separate an item's parameters.
     while let Some((item, rest)) = listed.split_once(':') {
         let (change, rest) = rest.split_once(',').unwrap_or((rest, ""));
-        if !is_new_option(item, change, &out) && !is_iterable_by_default(item, change, &out) {
+        if !is_iterable_by_default(item, change, &out) {
             breaks.push(format!("{item}:{change}"));
         }
         listed = rest;
     }
     breaks
-}
-
-/// Recognizes a new element of an annotation, which japicmp reports even if it has a default. One
-/// without a default fails the compilation of a release's program.
-fn is_new_option(item: &str, change: &str, report: &str) -> bool {
-    let class = format!(" {} ", item.rsplit_once('.').unwrap_or_default().0);
-    change == "METHOD_ABSTRACT_ADDED_TO_CLASS"
-        && report.lines().any(|line| line.contains(" ANNOTATION: ") && line.contains(&class))
 }
 
 /// Recognizes an interface that has become `Iterable` with a default `iterator`, which japicmp

@@ -126,7 +126,7 @@ impl Suite {
 
         let mut tsc = Command::new("node");
         tsc.args(["node_modules/typescript/bin/tsc", "--project", "tsconfig.test.json"]);
-        tsc.current_dir(self.package());
+        tsc.args(["--rootDir", "."]).current_dir(self.package());
         run_to_end(tsc).await.code(0);
     }
 
@@ -152,7 +152,7 @@ impl Suite {
         let mut node = Command::new("node");
         node.current_dir(self.package());
 
-        // Node 20 has no flag to skip tests. It also runs a test if the pattern matches the root.
+        // Node also runs a test if the pattern matches the root.
         let pattern = match selection {
             Selection::Only(test) => format!("^{}$", escaped(test)),
             Selection::AllBut(tests) => {
