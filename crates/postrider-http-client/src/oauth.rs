@@ -205,7 +205,7 @@ impl AccessTokens {
         })?;
 
         let header = format!("Bearer {}", response.access_token().secret());
-        let mut header = HeaderValue::try_from(header).map_err(|_| no_token())?;
+        let mut header = HeaderValue::try_from(header.into_bytes()).map_err(|_| no_token())?;
         header.set_sensitive(true);
 
         let lifetime = response.expires_in().unwrap_or(LIFETIME_DEFAULT).min(LIFETIME_MAX);

@@ -102,7 +102,7 @@ mod tests {
     fn request(base: &str, headers: &[(&str, &str)]) -> Parts {
         let mut request = Request::builder().extension(base.parse::<BasePath>().unwrap());
         for (name, value) in headers {
-            request = request.header(*name, *value);
+            request = request.header(*name, value.as_bytes());
         }
         request.body(()).unwrap().into_parts().0
     }

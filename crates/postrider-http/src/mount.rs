@@ -186,7 +186,7 @@ pub(super) async fn prefix_response(
     let (mut parts, body) = response.into_parts();
     if let Some(path) = parts.headers.get(LOCATION).map(|to| String::from_utf8_lossy(to.as_bytes()))
         && path.starts_with('/')
-        && let Ok(location) = prefixed(&path, base, listed).try_into()
+        && let Ok(location) = prefixed(&path, base, listed).as_bytes().try_into()
     {
         parts.headers.insert(LOCATION, location);
     }

@@ -120,7 +120,7 @@ async fn sign_out(State(web): State<Web>, parts: Parts) -> Result<Response, Prob
 }
 
 pub(super) fn redirect(path: &str, cookies: &[String]) -> Response {
-    with_cookies((StatusCode::SEE_OTHER, [(LOCATION, path.to_owned())]).into_response(), cookies)
+    with_cookies((StatusCode::SEE_OTHER, [(LOCATION, path.as_bytes())]).into_response(), cookies)
 }
 
 pub(super) fn with_cookies(mut response: Response, cookies: &[String]) -> Response {

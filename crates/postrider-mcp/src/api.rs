@@ -26,7 +26,7 @@ impl Call {
     pub(crate) async fn send(self, caller: &Delegate) -> Result<String, Failure> {
         let mut request = Request::builder().method(self.method).uri(self.target);
         if let Some(key) = self.idempotency_key {
-            request = request.header("idempotency-key", key);
+            request = request.header("idempotency-key", key.into_bytes());
         }
 
         let request = request.body(Body::from(Value::from(self.body).to_string()));

@@ -81,5 +81,5 @@ pub(super) fn redirect(path: &str, code: &'static str) -> Response {
     debug_assert!(message(code).is_some(), "`{code}` has no message");
     let separator = if path.contains('?') { '&' } else { '?' };
     let next = format!("{path}{separator}did={code}");
-    (StatusCode::SEE_OTHER, [(LOCATION, next)]).into_response()
+    (StatusCode::SEE_OTHER, [(LOCATION, next.into_bytes())]).into_response()
 }

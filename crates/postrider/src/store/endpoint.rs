@@ -287,7 +287,7 @@ pub(super) fn open_settings(
 fn header_map(headers: &BTreeMap<String, String>) -> HeaderMap {
     let parsed = headers.iter().filter_map(|(name, value)| {
         let name = HeaderName::from_bytes(name.as_bytes()).ok()?;
-        Some((name, HeaderValue::from_str(value).ok()?))
+        Some((name, HeaderValue::from_bytes(value.as_bytes()).ok()?))
     });
     parsed.collect()
 }

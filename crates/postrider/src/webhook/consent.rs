@@ -36,7 +36,7 @@ impl Webhooks {
             |reason: &str| refused("url", &format!("the receiver does not consent: {reason}"));
         let target = Target::parse(values.text("url"), self.client.guard())
             .map_err(|problem| denied(&problem.to_string()))?;
-        let value = HeaderValue::from_str(origin)
+        let value = HeaderValue::from_bytes(origin.as_bytes())
             .map_err(|_| denied("the origin is not a valid header value"))?;
 
         let login = self.logins.get(&LoginSettings::of(values), &self.client)?;

@@ -171,8 +171,8 @@ fn check_headers(headers: &BTreeMap<String, String>) -> Result<(), Error> {
             return Err(refused("headers", &format!("`{lower}` is set by Postrider")));
         }
 
-        // The value may be a credential, so the error omits it.
-        if HeaderValue::from_str(value).is_err() {
+        // The value may be a credential, so the error omits it. As bytes, it may be any UTF-8.
+        if HeaderValue::from_bytes(value.as_bytes()).is_err() {
             return Err(refused(
                 "headers",
                 &format!("the value of `{lower}` has a control character"),

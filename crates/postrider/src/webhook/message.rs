@@ -71,7 +71,9 @@ impl Content {
         for name in ["traceparent", "tracestate"] {
             let header = event.headers.iter().find(|(header, _)| header.eq_ignore_ascii_case(name));
             let value = header.map(|(_, value)| TraceContext::state(value));
-            if let Some(value) = value.and_then(|value| HeaderValue::try_from(value).ok()) {
+            if let Some(value) =
+                value.and_then(|text| HeaderValue::from_bytes(text.as_bytes()).ok())
+            {
                 headers.insert(name, value);
             }
         }

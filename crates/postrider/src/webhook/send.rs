@@ -93,7 +93,9 @@ impl Webhooks {
         let mut headers = content.signed(&endpoint.secrets, &endpoint.headers);
         endpoint.style.add_to(&mut headers, content, &endpoint.secret_texts);
         // A receiver that gave its consent may check the origin.
-        if let Some(Ok(origin)) = self.consent_origin.as_deref().map(HeaderValue::from_str) {
+        if let Some(Ok(origin)) =
+            self.consent_origin.as_deref().map(str::as_bytes).map(HeaderValue::from_bytes)
+        {
             headers.insert(REQUEST_ORIGIN, origin);
         }
 

@@ -180,7 +180,8 @@ impl Style {
                     scheme.sign(oldest, &timestamp, body, *encoding)
                 }
             };
-            let value = HeaderValue::try_from(text).expect("types and prefixes are printable");
+            let value =
+                HeaderValue::try_from(text.into_bytes()).expect("types and prefixes are printable");
             headers.insert(&header.name, value);
         }
     }

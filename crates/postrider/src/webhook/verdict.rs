@@ -117,9 +117,9 @@ mod tests {
     }
 
     fn response(status: u16, headers: &[(&'static str, &str)]) -> Result<Answer, Failure> {
-        let headers = headers
-            .iter()
-            .map(|(name, value)| (name.parse().expect("a name"), value.parse().expect("a value")));
+        let headers = headers.iter().map(|(name, value)| {
+            (name.parse().expect("a name"), value.as_bytes().try_into().expect("a value"))
+        });
         // Collecting would keep only the last value of each header.
         let mut map = HeaderMap::new();
         headers.for_each(|(name, value): (postrider_http_client::HeaderName, _)| {

@@ -69,6 +69,23 @@ async fn an_update_keeps_omitted_fields_and_pending_deliveries_use_the_new_url()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_header_beyond_ascii_arrives_as_utf_8() {
+    let mut stage = Stage::new().await;
+    let receiver = Receiver::answering(|_| 200).await;
+    let with_header = |settings: &mut EndpointSettings| {
+        settings.headers.insert("x-shop".into(), "Café Müller".into());
+    };
+    stage.endpoint_with(&receiver, with_header).await;
+
+    let engine = stage.engine().await;
+    stage.fixture.record("a.b", "x").await;
+    stage.fixture.wait_finished().await;
+    engine.shutdown().await;
+
+    assert_eq!(receiver.seen()[0].header("x-shop"), "Café Müller");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn encrypted_headers_go_to_another_url_only_if_supplied_again() {
     let mut stage = Stage::new().await;
     let [own, other] = [Receiver::answering(|_| 200).await, Receiver::answering(|_| 200).await];
