@@ -10,6 +10,7 @@ import contextlib
 import functools
 import inspect
 import json
+import json.scanner
 import os
 import shutil
 import signal
@@ -20,7 +21,7 @@ import textwrap
 import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 from uuid import uuid4
 
 import psycopg
@@ -96,6 +97,18 @@ def server() -> Iterator[Server]:
             server.kill()
         finally:
             db.execute(f"drop schema {schema} cascade")
+
+
+@pytest.fixture
+def small_stack(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Limits the depth of JSON. On a usual stack, Python parses all that PostgreSQL can store."""
+
+    def decoder(parse_float: Callable[[str], object]) -> json.JSONDecoder:
+        made: Any = json.JSONDecoder(parse_float=parse_float)
+        made.scan_once = vars(json.scanner)["py_make_scanner"](made)
+        return cast(json.JSONDecoder, made)
+
+    monkeypatch.setattr("postrider_client._values.json.decoder", decoder)
 
 
 class Project:

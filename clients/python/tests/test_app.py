@@ -122,6 +122,16 @@ async def test_outcomes_outputs_and_hooks(project: Project) -> None:
     assert project.rows("select due_at > now() + '59 min' from job") == [(True,)]
 
 
+async def test_a_deeply_nested_payload_arrives(project: Project) -> None:
+    app = App(schema=project.schema)
+    app.job("k", max_attempts=1)(lambda job: len(job.arguments))
+    app.declare()
+    project.db.execute("select enqueue('k', (repeat('[', 3000) || repeat(']', 3000))::jsonb)")
+    async with app.running():
+        await project.has(HISTORY, [("completed", 1)])
+
+
+@pytest.mark.usefixtures("small_stack")
 async def test_a_payload_that_python_cannot_parse_fails_alone(project: Project) -> None:
     app = App(schema=project.schema)
     app.job("k", max_attempts=1)(lambda job: job.arguments)
@@ -261,11 +271,12 @@ SHOP = """
 
     @app.job("child")
     def child(job):
-        started = multiprocessing.Event()
+        forks = multiprocessing.get_context("fork")
+        started = forks.Event()
         def wait():
             print("the child has", repr(signal.getsignal(signal.SIGTERM)))
             started.set(), time.sleep(600)
-        process = multiprocessing.Process(target=wait)
+        process = forks.Process(target=wait)
         process.start(), started.wait(), process.terminate(), process.join()
         print("the child ended with", process.exitcode)
 

@@ -242,6 +242,7 @@ async def test_a_payload_that_does_not_fit_is_left_out(topic: Topic) -> None:
     assert calls == [[Item(1), Item(2)]]
 
 
+@pytest.mark.usefixtures("small_stack")
 async def test_a_payload_that_python_cannot_parse_spares_its_batch(topic: Topic) -> None:
     async with topic.handling("app", lambda _: None, ["{}", "[" * 3000 + "]" * 3000]):
         error = "the payload is nested too deeply for Python"

@@ -234,7 +234,8 @@ def test_a_fork_gets_its_own_engine_and_both_exit(site: Site, patch: str) -> Non
     app = App()
     kind = app.job("results.quote")(lambda job: None)
     {patch}
-    import os, sys, threading, time, psycopg
+    import os, sys, threading, time, warnings, psycopg
+    warnings.filterwarnings("ignore", "This process .* is multi-threaded")
 
     def wait(timeout):
         try:

@@ -250,6 +250,7 @@ async def test_a_result_that_cannot_be_stored_discards_its_job(server: Server) -
         assert str(status.error).startswith("step `bad`")
 
 
+@pytest.mark.usefixtures("small_stack")
 async def test_mistakes_fail_the_call_and_not_the_engine(server: Server) -> None:
     app, db = App(schema=SCHEMA), server.db
     names: list[Any] = [7, "\ud800", "x" * 2**24, ""]

@@ -110,7 +110,7 @@ class _Reporter:
         self._sent: list[BaseException] = []
         self._reported: BaseException | None = None
 
-    def process(self, event: Event, hint: Hint) -> Event | None:
+    def process(self, event: "Event", hint: "Hint") -> "Event | None":  # noqa: UP037
         error = hint["exc_info"][1] if hint.get("exc_info") else None
         if error is None:
             return event
