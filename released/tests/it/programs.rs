@@ -3,7 +3,7 @@
 //! Failures panic with the binary's output. Where a released binary is not prepared, tests that
 //! need it pass with a notice, but fail under `cargo xtask`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

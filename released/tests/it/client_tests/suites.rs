@@ -26,6 +26,9 @@ const JAVA_MODULES: [(&str, &str); 3] =
 /// The first release whose Python and Node packages have today's folders.
 const WITH_FOLDERS: i32 = 80;
 
+/// The libraries of the releases' Python tests that today's tests no longer use.
+const FORMER_LIBRARIES: [&str; 2] = ["Django==5.2.20", "django-tasks==0.12.0"];
+
 /// The top-level tests of one run, by the names that [`Results`] gives them.
 pub(super) enum Selection {
     AllBut(BTreeSet<&'static str>),
@@ -49,7 +52,7 @@ impl Suite {
         let suite = Self { release, language, source, scratch };
 
         match language {
-            Language::Python => suite.copy_package(&["src"]).await,
+            Language::Python => suite.install_python().await,
             Language::Node => suite.compile_node().await,
             Language::Java => drop(release.prepared("java")?),
         }
@@ -118,6 +121,20 @@ impl Suite {
         }
     }
 
+    /// Makes an environment in which the former libraries come before today's.
+    async fn install_python(&self) {
+        self.copy_package(&["src"]).await;
+
+        let script = r#""$1" -m venv --without-pip venv
+            "$1" -m pip --python=venv install --quiet $2
+            packages='import site; print(site.getsitepackages()[0])'
+            "$1" -c "$packages" >"$(venv/bin/python3 -c "$packages")/today.pth""#;
+        let mut shell = Command::new("sh");
+        shell.args(["-euc", script, "sh", PYTHON, &FORMER_LIBRARIES.join(" ")]);
+        shell.current_dir(self.package());
+        run_to_end(shell).await.code(0);
+    }
+
     async fn compile_node(&self) {
         let files = ["src", "package.json", "tsconfig.build.json", "tsconfig.commonjs.json"];
         self.copy_package(&files).await;
@@ -131,7 +148,7 @@ impl Suite {
     }
 
     async fn run_python(&self, selection: &Selection) -> Results {
-        let mut pytest = Command::new(PYTHON);
+        let mut pytest = Command::new(self.package().join("venv/bin/python3"));
         pytest.current_dir(self.package());
         pytest.args(["-B", "-m", "pytest", "--continue-on-collection-errors", "--tb=short"]);
 
