@@ -152,9 +152,11 @@ jobs:
         if: matrix.is_musl
         run: |
           docker run --rm --init --volume "$PWD:/postrider" --workdir /postrider \
+            --volume "$(dirname "$(command -v mvn)")/..:/maven" \
             --env NPM_VERSION --env PYTHONUTF8 --env PYTHONUNBUFFERED python:3.15-alpine sh -euc '
-              apk add --no-cache binutils maven nodejs-current npm openjdk25-jdk postgresql
+              apk add --no-cache binutils nodejs-current npm openjdk25-jdk postgresql
               npm install --global "npm@$NPM_VERSION"
+              export PATH="/maven/bin:$PATH"
               python packaging/test_install.py binaries handlers'
       # The archive brings no PostgreSQL. The Windows runner has one.
       - if: runner.os == 'macOS'

@@ -142,7 +142,7 @@ async fn build_java_adapters(profile: &str) -> anyhow::Result<()> {
 /// Checks the Go adapter if a Go that can build it is installed. Debian 12's is too old.
 async fn lint_go_adapter() -> anyhow::Result<()> {
     if !has_recent_go().await {
-        eprintln!("{GO_ADAPTER} is not checked, because that needs Go 1.26 or later");
+        eprintln!("{GO_ADAPTER} is not checked, because that needs Go 1.27 or later");
         return Ok(());
     }
 
@@ -154,7 +154,7 @@ async fn lint_go_adapter() -> anyhow::Result<()> {
 async fn build_go_adapter() -> anyhow::Result<()> {
     ensure!(
         has_recent_go().await,
-        "river needs Go 1.26 or later. Install it, or choose other systems with --systems"
+        "river needs Go 1.27 or later. Install it, or choose other systems with --systems"
     );
 
     let mut build = go(&["build", "-buildvcs=false", "-o"]);

@@ -3,7 +3,7 @@
 //! rustdoc reuses the dependencies built for the tests. `cargo doc` would check them all again.
 
 use crate::build::Artifact;
-use crate::build::recorded::Recorded;
+use crate::build::recorded::{FOR_CARGO, Recorded};
 use crate::process::{announce, command, run_quietly};
 use anyhow::ensure;
 use std::path::Path;
@@ -48,8 +48,8 @@ async fn document(artifact: &Artifact) -> anyhow::Result<bool> {
     let recorded = Recorded::of(&artifact.path)?;
     let arguments = recorded.only(|option, _| {
         let compiler_only = ["-C", "--out-dir"].contains(&option);
-        let starts = ["--emit", "--error-format", "--json", "--allow", "--warn", "--deny"];
-        !compiler_only && !starts.iter().any(|start| option.starts_with(start))
+        let mut starts = FOR_CARGO.iter().chain(&["--allow", "--warn", "--deny"]);
+        !compiler_only && !starts.any(|start| option.starts_with(start))
     });
 
     let name = artifact.path.file_name().unwrap_or_default();

@@ -5,7 +5,7 @@
 //! only another feature set enables.
 
 use crate::build::Artifact;
-use crate::build::recorded::Recorded;
+use crate::build::recorded::{FOR_CARGO, Recorded};
 use crate::process::{announce, command, run_quietly};
 use crate::workspace;
 use anyhow::{Context as _, ensure};
@@ -74,7 +74,7 @@ async fn check(artifacts: &[Artifact], name: &str, choices: &[&str]) -> anyhow::
             "--cfg" => chosen.has_feature(value),
             "--extern" => chosen.has_crate(value),
             "-C" | "--out-dir" => false,
-            _ => !["--emit", "--error-format", "--json"].iter().any(|no| option.starts_with(no)),
+            _ => !FOR_CARGO.iter().any(|start| option.starts_with(start)),
         });
 
         let mut rustc = command("rustc", &arguments);

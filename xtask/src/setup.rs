@@ -18,7 +18,7 @@ use postrider_embedded::{FindError, find_binaries};
 pub(crate) use projects::{NODE_CLIENT, NODE_GUIDES};
 pub(crate) use requirements::PYTHON;
 use requirements::{REQUIREMENTS, Requirement, Scope, Source};
-pub(crate) use targets::{OTHER_TARGETS, cross_toolchain};
+pub(crate) use targets::{OTHER_TARGETS, cross_toolchain, is_second_toolchain};
 
 /// The requirements of other scopes that `cargo xtask package` shares.
 const FOR_PACKAGING: [&str; 5] =

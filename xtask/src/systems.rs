@@ -5,7 +5,7 @@
 
 use crate::process::{self, command, output, run as run_command};
 use crate::setup::{self, OTHER_TARGETS, Purpose};
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 
 /// What is linted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,7 +38,12 @@ pub(crate) async fn lint(extent: Extent) -> anyhow::Result<()> {
     setup::run(Purpose::OtherSystems, false).await?;
     let toolchain = setup::cross_toolchain().context("no toolchain has the other targets")?;
 
-    // The toolchain from conda-forge is older than the one that the crates require.
+    // The toolchain from conda-forge is older than the crates require, and can build only a few.
+    ensure!(
+        extent == Extent::SystemCrates || !setup::is_second_toolchain(&toolchain),
+        "linting the whole program needs `rustup target add {}`",
+        OTHER_TARGETS.join(" ")
+    );
     let options = ["clippy", "--locked", "--ignore-rust-version"];
     let mut clippy = command(toolchain.join("cargo"), &options);
     clippy.args(extent.selection()).arg("--target-dir=target/systems");

@@ -12,6 +12,9 @@ use std::path::{Path, PathBuf};
 const WITH_VALUE: [&str; 8] =
     ["--crate-name", "--crate-type", "-C", "--cfg", "--check-cfg", "--out-dir", "-L", "--extern"];
 
+/// The beginnings of the options that only produce output for Cargo.
+pub(crate) const FOR_CARGO: [&str; 4] = ["--emit", "--error-format", "--json", "--force-warn"];
+
 /// How one crate was compiled.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Recorded {

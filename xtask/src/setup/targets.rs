@@ -29,6 +29,11 @@ pub(crate) fn cross_toolchain() -> Option<PathBuf> {
     std::path::absolute(root.join("bin")).ok()
 }
 
+/// Returns whether a `bin` directory is that of the toolchain from conda-forge.
+pub(crate) fn is_second_toolchain(bin: &Path) -> bool {
+    bin.ends_with(prefix().join("bin"))
+}
+
 /// Installs the targets.
 pub(super) async fn install() -> anyhow::Result<()> {
     let add = [["target", "add"], OTHER_TARGETS].concat();
