@@ -11,6 +11,7 @@ import subprocess
 import sys
 import types
 import typing
+from annotationlib import Format, call_evaluate_function
 from collections.abc import Callable
 
 import django
@@ -24,22 +25,38 @@ requires: list[tuple[str, str]] = []
 
 # Users get these from an `App`, and never construct them.
 DEFINITIONS = ("EventType", "JobKind")
+# The module that defines the types of connections, in any release.
+DRIVERS = r"postrider_client\.(_recording\.|_)drivers"
 
 
 def alternatives(annotation: object) -> list[str]:
     """Names the members of a union or literal, without the private modules that define them."""
     if typing.get_origin(annotation) in (typing.Union, types.UnionType, typing.Literal):
         return [name for part in typing.get_args(annotation) for name in alternatives(part)]
+    if isinstance(annotation, typing.TypeAliasType):
+        # Its members may be imported only for type checkers.
+        return alternatives(call_evaluate_function(annotation.evaluate_value, Format.STRING))
     if isinstance(annotation, str | typing.ForwardRef):
         text = str(getattr(annotation, "__forward_arg__", annotation))
         # Only a bar outside of brackets separates members.
-        return [plain(name) for name in re.split(r"\|(?![^\[]*])", text)]
+        parts = map(plain, re.split(r"\|(?![^\[]*])", text))
+        return [name for part in parts for name in resolved(part)]
     return [plain(inspect.formatannotation(annotation))]
+
+
+def resolved(name: str) -> list[str]:
+    """Names what a type in a string stands for, as if it had been written without quotes."""
+    if name in ("Connection", "AsyncConnection"):
+        [drivers] = [each for key, each in sys.modules.items() if re.fullmatch(DRIVERS, key)]
+        return alternatives(getattr(drivers, name))
+    return ["NoneType" if name == "None" else name]
 
 
 def plain(name: str) -> str:
     """Gives a type the same name whether or not it was written as a string."""
     name = re.sub(r"postrider_client\._\w+\.([a-z_]+\.)?|typing\.|collections\.abc\.|~", "", name)
+    # A type parameter has no mark of its variance.
+    name = re.sub(r"\+(\w+)_co\b", r"\1", name)
     name = re.sub(r"Union\[(.*), (\w+)]", r"\1 | \2", name.strip("()\n "))
     # Private types stand in for these two in the modules below their own.
     return re.sub(r"\bKind\[", "JobKind[", name.replace("AnyEventType", "EventType[Any]"))

@@ -18,7 +18,7 @@ from .._base.fleet import Fleet, fleet_of_environment
 from .._base.greenlets import refuse_unfit_patches
 from .._base.platform import terminate_self
 from .._base.strict import is_strict
-from .._handlers.call import Call, Handler, Hook, Hooks, log, log_by_default
+from .._handlers.call import AnyHook, Call, Handler, Hooks, log, log_by_default
 from .._handlers.kinds import JobKind
 from .._handlers.messages import Batch, Delivery, Job, check_batch
 from .._handlers.signals import (
@@ -586,7 +586,7 @@ class App:
         self._require_stopped()
         self._renames.append({"former": former, "name": name})
 
-    def around[F: Hook](self, hook: F) -> F:
+    def around[Hook: AnyHook](self, hook: Hook) -> Hook:
         """Adds a hook that runs around each handler. Use it as a decorator.
 
         A hook is a generator that gets the `Job` or `Delivery`, and yields once. The handler runs

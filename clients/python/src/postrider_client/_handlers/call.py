@@ -40,7 +40,7 @@ BATCH_HAS_NO_OUTPUT = (
 # The kinds and subscriptions of whose dropped values this process has warned.
 HANDLERS_WARNED_OF: set[str] = set()
 
-type Hook = Callable[[Job | Delivery], Iterator[None] | AsyncIterator[None]]
+type AnyHook = Callable[[Job | Delivery], Iterator[None] | AsyncIterator[None]]
 
 
 def log_by_default() -> None:

@@ -23,7 +23,7 @@ from .._base.errors import RejectedError, invalid
 from .._base.fleet import database_behind
 from .._base.outcomes import STOPS, Snooze
 from .._base.threads import Threads
-from .._handlers.call import BATCH_HAS_NO_OUTPUT, Call, Handler, Hook, Hooks, log, log_by_default
+from .._handlers.call import BATCH_HAS_NO_OUTPUT, AnyHook, Call, Handler, Hooks, log, log_by_default
 from .._handlers.loop import Watch, Watched
 from .._handlers.messages import Batch, Delivery, Job, check_batch, to_delivery, to_job
 from .._handlers.monitoring import flush
@@ -174,9 +174,9 @@ class Worker:
         self._is_stopping = False
         self._stopped, self._idle = asyncio.Event(), asyncio.Event()
 
-    def job[F: Callable[[Job], object]](
+    def job[JobHandler: Callable[[Job], object]](
         self, kind: str, *, concurrency: int = 4
-    ) -> Callable[[F], F]:
+    ) -> Callable[[JobHandler], JobHandler]:
         """Returns a decorator that registers the decorated function as the handler of a job kind.
 
         The handler takes one `Job`. Its timeout and attempts are those of the kind on the server.
@@ -191,15 +191,15 @@ class Worker:
             RuntimeError: The worker was already started.
         """
 
-        def register(handler: F) -> F:
+        def register(handler: JobHandler) -> JobHandler:
             self._add(Source("kinds", kind, Handler.of(handler), concurrency))
             return handler
 
         return register
 
-    def subscription[F: Callable[[Delivery], object]](
+    def subscription[EventHandler: Callable[[Delivery], object]](
         self, name: str, *, concurrency: int = 4, timeout: Duration = SUBSCRIPTION_TIMEOUT
-    ) -> Callable[[F], F]:
+    ) -> Callable[[EventHandler], EventHandler]:
         """Returns a decorator that registers the decorated function for a subscription.
 
         The handler takes one `Delivery`.
@@ -217,20 +217,20 @@ class Worker:
         """
         limit = own_timeout(timeout)
 
-        def register(handler: F) -> F:
+        def register(handler: EventHandler) -> EventHandler:
             self._add(Source("subscriptions", name, Handler.of(handler), concurrency, limit))
             return handler
 
         return register
 
-    def batch_subscription[F: Callable[[Batch], object]](
+    def batch_subscription[BatchHandler: Callable[[Batch], object]](
         self,
         name: str,
         *,
         batch: int,
         concurrency: int = 4,
         timeout: Duration = SUBSCRIPTION_TIMEOUT,
-    ) -> Callable[[F], F]:
+    ) -> Callable[[BatchHandler], BatchHandler]:
         """Returns a decorator that registers a function which handles many events in one call.
 
         The handler takes one `Batch`. A delivery that has failed before comes in a call of its own.
@@ -252,14 +252,14 @@ class Worker:
         limit = own_timeout(timeout)
         size = min(batch, RECEIPTS_MAX)
 
-        def register(function: F) -> F:
+        def register(function: BatchHandler) -> BatchHandler:
             handler = Handler.of(function, takes_batch=True)
             self._add(Source("subscriptions", name, handler, concurrency, limit, size))
             return function
 
         return register
 
-    def around[F: Hook](self, hook: F) -> F:
+    def around[Hook: AnyHook](self, hook: Hook) -> Hook:
         """Adds a hook that runs around each handler. Use it as a decorator.
 
         A hook is a generator that yields once, where the handler runs. `App.around` has the rules
