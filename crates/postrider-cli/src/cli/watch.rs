@@ -83,7 +83,8 @@ pub(super) struct WatchArgs {
     #[arg(long, default_value = "", hide_default_value = true, requires = "subject")]
     tenant: String,
     /// Only check updates whose statement names a watched column, so that other updates have no
-    /// overhead. Do not use this if BEFORE triggers modify the table's rows.
+    /// overhead. Do not use this if BEFORE triggers modify the table's rows. To change the type of
+    /// a watched column, you then need `rewatch --change`.
     #[arg(long, requires = "subject")]
     named_only: bool,
     /// Mark deletions as tombstones for a compacted topic, and record one when a row's subject,

@@ -102,6 +102,24 @@ async fn an_engine_has_all_that_the_doctor_asks_for_and_no_tokens() {
 }
 
 #[tokio::test]
+async fn the_doctor_says_so_if_its_role_may_not_read_the_rows_of_a_timer() {
+    let program = Program::migrated().await;
+    program.ok(&["jobs", "declare", "k"]).await;
+    let timer = "create table public.t (id int primary key, at date);
+        select postrider.set_timer('k', 'public.t', 'at')";
+    program.client.batch_execute(timer).await.unwrap();
+
+    // An operator compares them with the rights of the schema's owner.
+    for (kind, verdict) in
+        [("engine", "the rows of 1 could not be read"), ("operator", "follows every row")]
+    {
+        let role = TestRole::new(&program, kind).await;
+        role.run(&["doctor"]).await.says(verdict);
+        role.forget().await;
+    }
+}
+
+#[tokio::test]
 async fn an_operator_can_neither_change_the_schema_nor_edit_the_audit_log() {
     let program = Program::migrated().await;
     let operator = TestRole::new(&program, "operator").await;

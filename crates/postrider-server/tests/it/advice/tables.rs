@@ -2,7 +2,10 @@
 //!
 //! The names of the tables need quotes, so a command that does not quote them fails.
 
-use postrider::Subscription;
+use std::time::Duration;
+
+use postrider::admin::Timer;
+use postrider::{Job, Subscription};
 
 use super::outside::Fate;
 use super::report::Report;
@@ -26,7 +29,10 @@ troubles! {
         the_table_of_a_timer_is_dropped: ["timers"],
         the_triggers_of_a_timer_are_disabled: ["timers"],
         the_column_of_a_timer_is_renamed: ["timers"],
+        the_column_of_a_timer_is_dropped: ["timers"],
         the_rows_of_a_timer_change_unseen: ["timers"],
+        a_timer_is_from_the_previous_release: ["timers"],
+        older_code_declares_a_timer_differently: ["timers"],
         the_kind_of_a_timer_is_deleted: ["timers"],
         a_timer_has_not_covered_its_table: ["timers"],
         an_outbox_is_dropped: ["adoptions"],
@@ -193,6 +199,37 @@ async fn the_rows_of_a_timer_change_unseen(site: &mut Site) {
     break_timer(site, "restore", "set local session_replication_role = replica").await;
 }
 
+async fn the_column_of_a_timer_is_dropped(site: &mut Site) {
+    create_appointments(site, "recall").await;
+    set_timer(site, "recall").await;
+    site.sql(&format!("alter table {} drop at, add ends_at date", table("recall"))).await;
+}
+
+async fn a_timer_is_from_the_previous_release(site: &mut Site) {
+    let forget = "update postrider.watch_snapshot set memory_form = null
+        where watch_id in (select id from postrider.watch where table_name = 'Shop inherit')";
+    break_timer(site, "inherit", forget).await;
+}
+
+/// Deploys a version of the kind `greet`, whose timer is due `days` early.
+fn deploy_greeting(site: &mut Site, version: i32, days: u64) {
+    site.deploy("greet", move |builder| {
+        let early = Duration::from_secs(days * 86_400);
+        builder
+            .handle(kind("greet", 1).version(version), async |_: Job<String>| ())
+            .timer(Timer::new("greet", table("greet"), "at").before(early))
+    });
+}
+
+async fn older_code_declares_a_timer_differently(site: &mut Site) {
+    create_appointments(site, "greet").await;
+    deploy_greeting(site, 2, 2);
+    site.declare().await;
+
+    deploy_greeting(site, 1, 1);
+    site.is_engine_seen = true;
+}
+
 async fn the_kind_of_a_timer_is_deleted(site: &mut Site) {
     create_appointments(site, "expire").await;
     set_timer(site, "expire").await;
@@ -317,6 +354,10 @@ pub(super) fn ways() -> Vec<Way> {
             site.admin.declare_kind(kind("expire", 1)).await.unwrap();
             set_timer(site, "expire").await;
         }),
+        way("set the timer with columns that the table has", async |site, _| {
+            site.run(&format!("postrider timers set recall '{}' ends_at", table("recall"))).await;
+        }),
+        way("raise the version of its job kind", async |site, _| deploy_greeting(site, 3, 1)),
         way("run with your earlier options", async |site, report| {
             site.run(report.command("postrider adopt outbox")).await;
         }),

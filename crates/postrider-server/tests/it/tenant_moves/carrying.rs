@@ -180,3 +180,39 @@ async fn the_jobs_of_a_timer_follow_changes_in_the_new_database_before_and_after
     assert_eq!(jobs, "t:1 2090-01-02, t:3 2090-01-03, t:5 2090-01-01");
     assert_eq!(pair.main.count(JOBS).await, 0);
 }
+
+#[tokio::test]
+#[ignore = "full tier: takes seconds"]
+async fn a_time_that_has_had_its_run_gets_no_other_however_its_row_is_copied() {
+    let pair = Pair::new().await;
+    let table = "create table public.t (id int primary key, at date, tenant text not null);
+        select postrider.set_timer('later', 'public.t', 'at', '9 days', tenant => '{tenant}')";
+    // Of each three rows, the first has had its run, and an operator cancels the second's.
+    let rows = |first: u8| {
+        format!(
+            "insert into public.t values ({first}, current_date + 5, 'acme'),
+               ({first} + 1, '2090-01-01', 'acme'), ({first} + 2, '2091-01-01', 'acme')"
+        )
+    };
+    let copy = |with_triggers: u8, without: u8| {
+        format!(
+            "{}; set session_replication_role = replica; {}; reset session_replication_role",
+            rows(with_triggers),
+            rows(without)
+        )
+    };
+    let past = "delete from postrider.job where due_at <= now();
+        select postrider.cancel_job(id, 'acme') from postrider.job where due_at < '2090-01-01'";
+    sql(&pair.main, &format!("{table}; {}; {past}", [10, 20, 30, 40].map(rows).join(";"))).await;
+    sql(&pair.new, table).await;
+
+    pair.ok(MOVE).await;
+    sql(&pair.new, &copy(10, 20)).await;
+    pair.move_with("--switched").await.code(0);
+    sql(&pair.new, &copy(30, 40)).await;
+    pair.new.ok(&["rewatch", "t"]).await;
+
+    let jobs = "select string_agg(key, ' ' order by key) from postrider.job";
+    let jobs: String = pair.new.client.query_one(jobs, &[]).await.unwrap().get(0);
+    assert_eq!(jobs, "t:12 t:22 t:32 t:42");
+}
