@@ -272,6 +272,108 @@ const DETAILS: &[Exception] = &[
     },
 ];
 
+const DEEP_JSON: &str = "it demands that JSON with 3,000 levels fails, which Python now parses";
+
+const DEFAULT_FORK: &str = "it expects `multiprocessing` to fork, which is no longer the default";
+
+const REFUSED_THREADS: &str = "it imitates Python 3.12.1, which the package no longer supports";
+
+/// Tests that rely on how an older Python behaved.
+const OLDER_PYTHON: &[Exception] = &[
+    Exception {
+        suite: (56, Python),
+        test: "test_app::test_a_forked_child_obeys_sigterm",
+        fails_with: "Can't pickle local object",
+        reason: DEFAULT_FORK,
+    },
+    Exception {
+        suite: (56, Python),
+        test: "test_app::test_a_payload_that_python_cannot_parse_fails_alone",
+        fails_with: "TimeoutError",
+        reason: DEEP_JSON,
+    },
+    Exception {
+        suite: (56, Python),
+        test: "test_batches::test_a_payload_that_python_cannot_parse_spares_its_batch",
+        fails_with: "('completed', 1, None) != ",
+        reason: DEEP_JSON,
+    },
+    Exception {
+        suite: (56, Python),
+        test: "test_steps::test_mistakes_fail_the_call_and_not_the_engine",
+        fails_with: "DID NOT RAISE",
+        reason: DEEP_JSON,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_app::test_a_forked_child_obeys_sigterm",
+        fails_with: "Can't pickle local object",
+        reason: DEFAULT_FORK,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_app::test_a_payload_that_python_cannot_parse_fails_alone",
+        fails_with: "TimeoutError",
+        reason: DEEP_JSON,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_batches::test_a_payload_that_python_cannot_parse_spares_its_batch",
+        fails_with: "('completed', 1, None) != ",
+        reason: DEEP_JSON,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_steps::test_mistakes_fail_the_call_and_not_the_engine",
+        fails_with: "DID NOT RAISE",
+        reason: DEEP_JSON,
+    },
+    Exception {
+        suite: (69, Python),
+        test: "test_stopping::test_a_worker_in_a_daemon_thread_drains_at_the_exit\
+               [gunicorn_on_python_3_12_1]",
+        fails_with: "'Traceback' is contained here",
+        reason: REFUSED_THREADS,
+    },
+    Exception {
+        suite: (80, Python),
+        test: "test_app::test_a_forked_child_obeys_sigterm",
+        fails_with: "Can't pickle local object",
+        reason: DEFAULT_FORK,
+    },
+    Exception {
+        suite: (80, Python),
+        test: "test_app::test_a_payload_that_python_cannot_parse_fails_alone",
+        fails_with: "TimeoutError",
+        reason: DEEP_JSON,
+    },
+    Exception {
+        suite: (80, Python),
+        test: "test_batches::test_a_payload_that_python_cannot_parse_spares_its_batch",
+        fails_with: "('completed', 1, None) != ",
+        reason: DEEP_JSON,
+    },
+    Exception {
+        suite: (80, Python),
+        test: "test_steps::test_mistakes_fail_the_call_and_not_the_engine",
+        fails_with: "DID NOT RAISE",
+        reason: DEEP_JSON,
+    },
+    Exception {
+        suite: (80, Python),
+        test: "test_stopping::test_a_worker_in_a_daemon_thread_drains_at_the_exit\
+               [gunicorn_on_python_3_12_1]",
+        fails_with: "'Traceback' is contained here",
+        reason: REFUSED_THREADS,
+    },
+    Exception {
+        suite: (80, Python),
+        test: "test_results::test_a_fork_gets_its_own_engine_and_both_exit[]",
+        fails_with: "is multi-threaded",
+        reason: "it demands no output, but Python now warns of its fork beside its threads",
+    },
+];
+
 pub(super) fn all() -> impl Iterator<Item = &'static Exception> {
-    [CORRECTIONS, WITHDRAWN_REFUSALS, DETAILS].into_iter().flatten()
+    [CORRECTIONS, WITHDRAWN_REFUSALS, DETAILS, OLDER_PYTHON].into_iter().flatten()
 }
