@@ -13,8 +13,14 @@ const PAGES: &str = "target/documentation";
 /// The Rust reference of the manual. Its crates share a directory, and so link to each other.
 pub(crate) const REFERENCE: &str = "target/documentation/reference";
 /// The packages that applications use.
-const IN_REFERENCE: [&str; 5] =
-    ["postrider", "postrider-core", "postrider-sinks", "postrider-testkit", "postrider-webhook"];
+const IN_REFERENCE: [&str; 6] = [
+    "postrider",
+    "postrider-core",
+    "postrider-panel",
+    "postrider-sinks",
+    "postrider-testkit",
+    "postrider-webhook",
+];
 
 /// Returns whether the manual's reference covers an artifact.
 pub(crate) fn is_in_reference(artifact: &Artifact) -> bool {

@@ -8,6 +8,7 @@
 mod fleet;
 mod search;
 
+use std::borrow::Cow;
 use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -19,7 +20,7 @@ use axum::http::request::Parts;
 use postrider::admin::{Attention, Holder, RequestKey, Role, Sources, TOKEN_LOCAL, Via};
 use postrider::{Fleet, SinkKind, Uuid};
 
-use super::delegate::Identity;
+use super::delegate::{Identity, Voucher};
 use super::fleet::{Scope, is_shared};
 use super::hashing::Purpose;
 use super::tenant::Limited;
@@ -109,13 +110,16 @@ enum Credential {
     Session(i32, [u8; 32]),
     /// A request from localhost while no token exists, or from a [`crate::Delegate`].
     Local,
+    /// The login of the application in whose router the routes are mounted. It holds for the whole
+    /// request, unless the application shuts down.
+    Application,
 }
 
 impl Credential {
     fn token_id(self) -> Option<i32> {
         match self {
             Self::Token(id, _) | Self::Session(id, _) => Some(id),
-            Self::Local => None,
+            Self::Local | Self::Application => None,
         }
     }
 
@@ -131,9 +135,16 @@ impl Credential {
                 "the session is no longer valid",
             ),
             Self::Local => (web.is_open().await?, "a token is now required"),
+            Self::Application if *web.stopping().borrow() => return Err(shutting_down()),
+            Self::Application => return Ok(()),
         };
         if is_valid { Ok(()) } else { Err(Problem::unauthorized(detail)) }
     }
+}
+
+fn shutting_down() -> Problem {
+    Problem::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", "the server is shutting down")
+        .retry_after(1)
 }
 
 impl<R: RequiredRole> As<R> {
@@ -266,6 +277,12 @@ impl<R: RequiredRole> As<R> {
         self.credential.token_id().is_some()
     }
 
+    /// Returns whether an application's own login let the caller in.
+    #[doc(hidden)]
+    pub fn is_from_application(&self) -> bool {
+        matches!(self.credential, Credential::Application)
+    }
+
     /// Returns the caller's role.
     pub(crate) fn role(&self) -> Role {
         self.role
@@ -368,8 +385,12 @@ fn path(parts: &Parts) -> &str {
 
 /// Authenticates a request.
 async fn identify(parts: &Parts, web: &Web) -> Result<Caller, Problem> {
-    if let Some(Identity { name, role, via }) = parts.extensions.get().cloned() {
-        return Ok(Caller { name, role, via, credential: Credential::Local });
+    if let Some(Identity { name, role, via, voucher }) = parts.extensions.get().cloned() {
+        let credential = match voucher {
+            Voucher::Delegate => Credential::Local,
+            Voucher::Application => Credential::Application,
+        };
+        return Ok(Caller { name, role, via, credential });
     }
 
     let is_api = path(parts).starts_with("/v1/") || path(parts) == "/metrics";
@@ -472,9 +493,14 @@ pub(super) fn is_loopback_host(host: &str) -> bool {
         || address.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
-/// Returns the session that a form belongs to: the cookie's, or else the local one.
-pub(super) fn form_session(request: &Parts) -> &str {
-    cookie::session(request).unwrap_or(LOCAL)
+/// Returns the session that a form belongs to: the cookie's, or else the local one. In an
+/// application, the caller's name stands for it.
+pub(super) fn form_session(request: &Parts) -> Cow<'_, str> {
+    match Identity::of_application(&request.extensions) {
+        // No cookie has a line break, so the sign-in page of a server never shows this token.
+        Some(identity) => format!("\n{}", identity.name).into(),
+        None => cookie::session(request).unwrap_or(LOCAL).into(),
+    }
 }
 
 #[cfg(test)]

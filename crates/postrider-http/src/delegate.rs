@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 
 use axum::body::Body;
 use axum::extract::{FromRequestParts as _, Request};
+use axum::http::Extensions;
 use axum::http::header::{AUTHORIZATION, COOKIE};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
@@ -21,8 +22,8 @@ use tower_http::catch_panic::CatchPanicLayer;
 
 use super::caller::actor;
 use super::fleet::Scope;
-use super::hashing::{Purpose, hex};
-use super::{As, BasePath, Databases, Problem, Settings, Viewer, Web, api, limits};
+use super::hashing::{Keys, Purpose, hex, secret};
+use super::{As, Databases, Problem, Settings, Viewer, Web, api, limits};
 
 static ROUTES: LazyLock<Router<Web>> = LazyLock::new(|| {
     let routes = api::routes().layer(middleware::from_fn(limits::apply));
@@ -36,6 +37,22 @@ pub(super) struct Identity {
     pub(super) name: String,
     pub(super) role: Role,
     pub(super) via: Via,
+    pub(super) voucher: Voucher,
+}
+
+/// Who authenticated the caller of a delegated request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Voucher {
+    Delegate,
+    /// The application in whose router the routes are mounted.
+    Application,
+}
+
+impl Identity {
+    /// Returns the caller of a request that came through an application's router.
+    pub(super) fn of_application(request: &Extensions) -> Option<&Self> {
+        request.get::<Self>().filter(|identity| identity.voucher == Voucher::Application)
+    }
 }
 
 /// Access to the API on behalf of one caller. The audit log names the caller and the protocol, as
@@ -68,7 +85,8 @@ impl Delegate {
         let header = header.as_ref().and_then(|header| header.to_str().ok());
         let credential = hex(&web.token_hash(header.unwrap_or_default()));
 
-        let identity = Identity { name, role: caller.role(), via: Via::Api };
+        let identity =
+            Identity { name, role: caller.role(), via: Via::Api, voucher: Voucher::Delegate };
         Ok(Self { web: web.clone(), identity, credential, database })
     }
 
@@ -86,9 +104,12 @@ impl Delegate {
         settings: Settings,
     ) -> Result<Self, postrider::Error> {
         let (_, stopping) = watch::channel(false);
-        let base_path = BasePath::default();
-        let web = Web::new(admin, webhooks, None, stopping, settings, base_path, None).await?;
-        let identity = Identity { name: format!("{user} ({protocol})"), role, via: Via::Cli };
+        // Without a server there are no tokens to look up, so the stored key is not needed.
+        let keys = Keys::new(secret().into());
+        let web = Web::new(admin, keys, webhooks, None, stopping, settings);
+
+        let name = format!("{user} ({protocol})");
+        let identity = Identity { name, role, via: Via::Cli, voucher: Voucher::Delegate };
         Ok(Self { web, identity, credential: String::new(), database: None })
     }
 

@@ -12,9 +12,10 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use postrider::Fleet;
 
+use super::delegate::Identity;
 use super::fleet::Scope;
 use super::mount::{self, Area, Location};
-use super::{Logo, Pages, Portal, Problem, Web, portal_session};
+use super::{BasePath, Logo, Pages, Portal, Problem, Web, portal_session};
 
 /// The maximum size of a plain-text rejection that is quoted on a page, in bytes.
 const REJECTION_BYTES_MAX: usize = 1024;
@@ -47,13 +48,15 @@ pub(super) async fn render(
     let headers = if wants_page { request.headers().clone() } else { HeaderMap::new() };
     let listed = Scope::listed_in(request.extensions());
     let listed = listed.as_deref();
+    let in_application = Identity::of_application(request.extensions())
+        .map(|_| Location::in_application(BasePath::of(request.extensions()), uri.clone()));
 
     let mut response = next.run(request).await;
     if response.status() < StatusCode::BAD_REQUEST {
         return response;
     }
 
-    let location = response.extensions_mut().remove::<Location>();
+    let location = response.extensions_mut().remove::<Location>().or(in_application);
     let location = location.unwrap_or_else(|| Location::unrouted(&web, uri, &headers));
     if location.area == Area::Api || (location.area == Area::Panel && !wants_page) {
         return response;

@@ -12,6 +12,7 @@
 #![deny(deprecated)]
 
 mod api;
+mod application;
 mod base_path;
 mod budget;
 mod caller;
@@ -79,6 +80,10 @@ pub use settings::{Origin, Portal, Settings, WebAddress};
 pub use state::Web;
 pub use time_limit::{BulkOutcome, with_time_limit};
 
+// For `postrider-panel`, which has the interface for applications.
+#[doc(hidden)]
+pub use application::{Mount, Mounted};
+
 // Former names, kept for compatibility.
 #[doc(hidden)]
 pub use {
@@ -116,19 +121,22 @@ fn router(web: &Web, pages: Pages, extra: Router<Web>) -> Router {
         .merge((pages.portal)(web))
         .merge(metrics::router())
         .merge(health::router())
-        .merge(extra)
-        .method_not_allowed_fallback(method_not_allowed);
-
-    let routes = mount::router(routes, web)
-        .layer(middleware::from_fn(origin::check))
-        .layer(middleware::from_fn(limits::apply))
-        .layer(CatchPanicLayer::custom(limits::panicked))
-        .layer(middleware::from_fn_with_state((web.clone(), pages), error_page::render))
-        .layer(middleware::from_fn(limits::set_headers));
+        .merge(extra);
+    let routes = with_guards(routes, web, pages);
 
     let Some(databases) = web.fleet() else { return routes };
     let web = web.clone();
     fleet::route(routes, databases.clone(), move || mount::base_paths(&web))
+}
+
+/// Adds what all routes share: base paths, the check of the origin, limits, error pages and headers.
+fn with_guards(routes: Router<Web>, web: &Web, pages: Pages) -> Router {
+    mount::router(routes.method_not_allowed_fallback(method_not_allowed), web)
+        .layer(middleware::from_fn(origin::check))
+        .layer(middleware::from_fn(limits::apply))
+        .layer(CatchPanicLayer::custom(limits::panicked))
+        .layer(middleware::from_fn_with_state((web.clone(), pages), error_page::render))
+        .layer(middleware::from_fn(limits::set_headers))
 }
 
 /// Builds the router of a listener that has only the sources.

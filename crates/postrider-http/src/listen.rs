@@ -28,7 +28,7 @@ use tower::ServiceExt as _;
 use super::caller::Peer;
 use super::incoming::Detached;
 use super::write_timeout::WriteTimeout;
-use super::{BasePath, Databases, Oidc, Pages, Settings, Web, fleet};
+use super::{BasePath, Databases, Keys, Oidc, Pages, Settings, Web, fleet};
 
 /// The log target, which log filters refer to.
 const LOG: &str = "postrider::http::listen";
@@ -182,8 +182,10 @@ impl Server {
     ) -> Result<Self, postrider::Error> {
         let (stop, stopping) = watch::channel(false);
         let routes = routes.merge(super::incoming::router(&admin, &webhooks));
-        let observer = Some(observer);
-        let web = Web::new(admin, webhooks, observer, stopping, settings, base_path, oidc).await?;
+        let keys = Keys::new(admin.access_key().await?);
+        let web = Web::new(admin, keys, webhooks, Some(observer), stopping, settings);
+        web.set_base_path(base_path);
+        web.set_oidc(oidc);
 
         let web = web.with_fleet(fleet);
         let router = super::router(&web, pages, routes);

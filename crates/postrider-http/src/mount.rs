@@ -77,6 +77,14 @@ impl Location {
         Self { area, base, uri }
     }
 
+    /// Locates a request that came through an application's router, where there is no portal.
+    pub(super) fn in_application(base: BasePath, uri: Uri) -> Self {
+        match Self::new(base, uri) {
+            portal @ Self { area: Area::Portal, .. } => Self { area: Area::Panel, ..portal },
+            other => other,
+        }
+    }
+
     /// Locates a request to which no route responded.
     pub(super) fn unrouted(web: &Web, uri: Uri, headers: &HeaderMap) -> Self {
         let paths = Paths::of(web);
@@ -146,7 +154,7 @@ fn implied_base_path(paths: &Paths, path: &str, headers: &HeaderMap) -> BasePath
 }
 
 /// Returns the path that proxies report having stripped. Each proxy in a chain appends its part.
-fn forwarded_prefix(headers: &HeaderMap) -> Option<BasePath> {
+pub(super) fn forwarded_prefix(headers: &HeaderMap) -> Option<BasePath> {
     let mut path = String::new();
     for value in headers.get_all("x-forwarded-prefix") {
         path.extend(value.to_str().ok()?.split(',').map(|part| part.trim().trim_end_matches('/')));

@@ -68,7 +68,7 @@ pub(super) async fn check_form(State(web): State<Web>, request: Request, next: N
     };
 
     let session = form_session(&parts);
-    if token.is_some_and(|token| web.keys().is_csrf_token(session, &token)) {
+    if token.is_some_and(|token| web.keys().is_csrf_token(&session, &token)) {
         return next.run(Request::from_parts(parts, Body::from(body))).await;
     }
     Problem::forbidden("the form has expired or belongs to another session")

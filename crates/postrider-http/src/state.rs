@@ -1,7 +1,7 @@
 //! The state shared by all handlers.
 //!
-//! Startup fails if the key for hashing tokens cannot be read. Invariant: handlers get the admin
-//! handle only from a role extractor, so this module does not export it.
+//! Invariant: handlers get the admin handle only from a role extractor, so this module does not
+//! export it.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use super::budget::ResponseBudget;
 use super::caller::form_session;
 use super::concern_count::ConcernCount;
-use super::hashing::{Keys, Purpose, secret};
+use super::hashing::{Keys, Purpose};
 use super::redaction::{RedactedAdmin, RedactedObserver};
 use super::settings::Settings;
 use super::throttle::Throttle;
@@ -29,7 +29,7 @@ pub struct Web(Arc<Shared>);
 struct Shared {
     admin: RedactedAdmin,
     webhooks: Webhooks,
-    /// `None` in a process that runs neither an engine nor a server.
+    /// `None` for a user of the command line, and for an application's panel without the API.
     observer: Option<RedactedObserver>,
     keys: Keys,
     throttle: Throttle,
@@ -46,24 +46,18 @@ struct Shared {
 }
 
 impl Web {
-    pub(super) async fn new(
+    pub(super) fn new(
         admin: Admin,
+        keys: Keys,
         webhooks: Webhooks,
         observer: Option<Observer>,
         stopping: watch::Receiver<bool>,
         settings: Settings,
-        base_path: BasePath,
-        oidc: Option<Oidc>,
-    ) -> Result<Self, Error> {
-        // Without a server there are no tokens to look up, so the stored key is not needed.
-        let key = if observer.is_some() { admin.access_key().await? } else { secret().into() };
-        let keys = Keys::new(key);
-        crate::oidc::warn_of_change(None, oidc.as_ref());
-
+    ) -> Self {
         let admin = observer.iter().fold(admin, Admin::woken_by);
         let throttle = Throttle::default();
         let is_closed = AtomicBool::new(false);
-        Ok(Self(Arc::new(Shared {
+        Self(Arc::new(Shared {
             admin: admin.into(),
             webhooks,
             observer: observer.map(RedactedObserver::new),
@@ -74,11 +68,11 @@ impl Web {
             is_closed,
             stopping,
             settings: RwLock::new(Arc::new(settings)),
-            base_path: RwLock::new(base_path),
-            oidc: RwLock::new(oidc),
+            base_path: RwLock::default(),
+            oidc: RwLock::default(),
             logo: RwLock::default(),
             fleet: OnceLock::new(),
-        })))
+        }))
     }
 
     /// Adds a fleet, before the first request.
@@ -174,7 +168,7 @@ impl Web {
 
     /// Returns the value that forms in this request's session must send in their `csrf` field.
     pub fn csrf_token(&self, request: &Parts) -> String {
-        self.0.keys.csrf_token(form_session(request))
+        self.0.keys.csrf_token(&form_session(request))
     }
 
     /// Returns [`Web::csrf_token`] for a request with these headers under the configured base path.

@@ -14,6 +14,15 @@ const SIGN_IN_FAILED: &str = "Sign-in failed";
 
 /// Renders a problem as a page of the panel or the portal.
 pub(super) fn render(problem: &Problem) -> Response {
+    page(problem, &html! { a .button href="/sign-in" { "Sign in" } " " })
+}
+
+/// Renders a problem for a panel behind an application's login.
+pub(super) fn render_without_sign_in(problem: &Problem) -> Response {
+    page(problem, &html! {})
+}
+
+fn page(problem: &Problem, sign_in: &Markup) -> Response {
     let status = problem.status();
     let message = message(problem);
     if let Some(portal) = problem.portal() {
@@ -28,7 +37,7 @@ pub(super) fn render(problem: &Problem) -> Response {
     let overview = html! { a .button href="/" { "Go to the overview" } };
     let page = match status {
         StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::TOO_MANY_REQUESTS => {
-            let body = html! { (message) a .button href="/sign-in" { "Sign in" } " " (overview) };
+            let body = html! { (message) (sign_in) (overview) };
             frame::standalone(title(status), &body)
         }
         _ => {

@@ -31,6 +31,8 @@ pub(super) struct Frame {
     pub(super) database: Option<String>,
     name: String,
     has_token: bool,
+    /// Whether an application signed the user in, and so is the one to sign them out.
+    is_from_application: bool,
     alerts: usize,
     /// The flash message of the previous action.
     did: Option<&'static str>,
@@ -47,6 +49,7 @@ impl Frame {
             database: caller.database().map(str::to_owned),
             name: caller.name().to_owned(),
             has_token: caller.has_token(),
+            is_from_application: caller.is_from_application(),
             alerts: caller.concern_count().await?,
             did: None,
         })
@@ -79,10 +82,14 @@ impl Frame {
 
     /// Renders a complete page.
     pub(super) fn page(&self, current: Section, title: &str, body: &Markup) -> Html<String> {
-        let account = html! { @if self.has_token {
-            span .name { "Signed in as " (self.name) }
-            (button(&self.csrf, "/sign-out", "Sign out", ButtonStyle::Plain, ""))
-        } };
+        let account = html! {
+            @if self.has_token || self.is_from_application {
+                span .name { "Signed in as " (self.name) }
+            }
+            @if self.has_token {
+                (button(&self.csrf, "/sign-out", "Sign out", ButtonStyle::Plain, ""))
+            }
+        };
 
         let body = html! {
             @if let Some(name) = self.listed() { p .database { "Database " strong { (name) } } }

@@ -1,9 +1,11 @@
-//! The server-rendered web panel, with one module per page.
-//!
-//! Errors are shown as pages. Invariants: each handler names its required role; every page and
-//! button works without JavaScript; every count is capped.
-//!
-//! Write links and redirects from the root (`/jobs`): the server adds the base path of a proxy.
+//! Postrider's web panel. [`Panel`] puts it into an axum application, behind that application's
+//! own login.
+
+// The pages are rendered on the server, with one module per page. Errors are shown as pages.
+// Invariants: each handler names its required role; every page and button works without
+// JavaScript; every count is capped.
+//
+// Write links and redirects from the root (`/jobs`): the server adds the base path.
 
 // The deprecated items of `postrider-http` hand out results that are not redacted.
 #![deny(deprecated)]
@@ -30,6 +32,7 @@ mod groups;
 mod held_keys;
 mod job;
 mod jobs;
+mod mount;
 mod overview;
 mod parts;
 mod people;
@@ -53,17 +56,29 @@ use axum::Router;
 use postrider_http::{Pages, Web, get, post};
 use serde::Deserialize;
 
+pub use mount::{Caller, Panel};
+pub use postrider::admin::Role;
+
+/// Compiles the code in the manual.
+#[cfg(doctest)]
+#[doc = include_str!("../../../docs/libraries/rust-panel.md")]
+struct Manual;
+
 /// The maximum number of events or jobs scanned for a page whose filter has no index.
 const SCAN_MAX: i64 = 50_000;
 
-/// The panel and the tenant portal.
+/// The panel and the tenant portal, for the server of `postrider-http`.
 pub const PAGES: Pages = Pages { router, portal: portal::router, problem: error_page::render };
 
 /// Builds the panel's routes.
 fn router() -> Router<Web> {
+    signed_in_router().route("/sign-in", get(sign_in::page))
+}
+
+/// Builds the panel's routes, without the page to sign in.
+fn signed_in_router() -> Router<Web> {
     Router::new()
         .route("/", get(overview::page))
-        .route("/sign-in", get(sign_in::page))
         .route("/alerts", get(alerts::page))
         .route("/alerts/limits", post(alerts::set_limits))
         .route("/audit", get(audit::page))

@@ -41,6 +41,10 @@ impl<R: RequiredRole> As<R> {
         tenant: &str,
         lifetime: Duration,
     ) -> Result<PortalLink, Problem> {
+        if self.is_from_application() {
+            return Err(Problem::not_found("this application does not serve the portal")
+                .hint("run `postrider serve` for the portal, and create the link with its API"));
+        }
         if !self.admin.shows_everything() {
             let detail = "the portal shows unredacted payloads, which only admins may see";
             return Err(Problem::forbidden(detail).hint("ask an admin for the link"));
