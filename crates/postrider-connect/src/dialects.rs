@@ -3,6 +3,7 @@
 //! Invariant: a parameter that asks for security is translated or refused, never ignored.
 
 use super::keywords::{self, KEYWORDS, SSL_MODES};
+use super::sqlx;
 use super::syntax::Pair;
 
 /// What a foreign parameter means here.
@@ -28,7 +29,7 @@ const IRRELEVANT: &[&str] = &[
     "maxconnectionlifetime maxidleconnectionlifetime",
     // Supabase, Vercel, node-postgres
     "supa workaround poolmode uselibpqcompat",
-    // pgx, lib/pq
+    // pgx, lib/pq, sqlx
     "poolmaxconns poolminconns poolminidleconns poolmaxconnlifetime poolmaxconnlifetimejitter",
     "poolmaxconnidletime poolhealthcheckperiod defaultqueryexecmode statementcachecapacity",
     "statementcachemode descriptioncachecapacity prefersimpleprotocol binaryparameters",
@@ -59,6 +60,10 @@ fn normalize(name: &str) -> String {
 /// The meaning of a parameter, or `None` if no known driver has it.
 pub(crate) fn translate(name: &str, value: &str) -> Option<Meaning> {
     use Meaning::{Alias, Ignored, Irrelevant, MinimumSslMode, Refused, Setting};
+    if sqlx::setting_name(name).is_some() {
+        return Some(Alias("options"));
+    }
+
     let name = normalize(name);
     let value = value.to_ascii_lowercase();
     Some(match (name.as_str(), value.as_str()) {
@@ -117,6 +122,14 @@ pub(crate) fn translate(name: &str, value: &str) -> Option<Meaning> {
         }
         _ => Alias(KEYWORDS.iter().find(|(keyword, ..)| normalize(keyword) == name)?.0),
     })
+}
+
+/// Returns the keyword for which a parameter is only another name.
+pub(crate) fn keyword(name: &str) -> Option<&'static str> {
+    match translate(name, "")? {
+        Meaning::Alias(keyword) => Some(keyword),
+        _ => None,
+    }
 }
 
 /// Translates `ssl=true` of a JDBC URL without `sslmode` to `verify-full`, because JDBC then

@@ -16,6 +16,7 @@ mod passfile;
 mod password;
 mod refusal;
 mod service;
+mod sqlx;
 mod syntax;
 mod target;
 #[cfg(test)]

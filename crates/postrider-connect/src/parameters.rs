@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use super::dialects::{self, Meaning};
 use super::environment::{Environment, name_in_home};
 use super::keywords::{self, KEYWORDS, Keyword, Values, strictness};
-use super::{misconfigured, service, syntax, warn_once};
+use super::{misconfigured, service, sqlx, syntax, warn_once};
 use crate::Error;
 
 const URL: &str = "the database URL";
@@ -234,8 +234,10 @@ impl Parameters {
 
 /// Whether a value has swallowed a password, as the host does in `host= password=x`.
 fn contains_credentials(name: &str, value: &str) -> bool {
+    let is_pem = sqlx::is_pem(value);
     let value = value.to_ascii_lowercase();
     match name {
+        "sslrootcert" | "sslcert" | "sslkey" if is_pem => false,
         "options" | "application_name" => value.starts_with("password="),
         _ => ["password=", "pwd=", "://"].iter().any(|marker| value.contains(marker)),
     }
@@ -250,7 +252,7 @@ fn unknown_parameter(name: &str, text: &str) -> Error {
         .map(|(at, _)| at)
         .min();
 
-    let is_word = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-.".contains(c));
+    let is_word = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-.[]".contains(c));
     if is_word && start.is_none_or(|at| text[..at].contains(name) && !text[at..].contains(name)) {
         let hint = "check the spelling, or pass a server setting as options=-cNAME%3DVALUE";
         return misconfigured(format!("{URL} has an unknown parameter `{name}`"), hint);

@@ -5,7 +5,7 @@
 use percent_encoding::percent_decode_str;
 
 use super::dialects::{self, Meaning};
-use super::{keywords, misconfigured, warn_once};
+use super::{keywords, misconfigured, sqlx, warn_once};
 use crate::Error;
 
 const EXAMPLE: &str = "the format is postgres://user:password@host:5432/database";
@@ -140,7 +140,8 @@ fn is_ambiguous(credentials: &str, authority: &str, dbname: &str, query: &str) -
 
 fn is_known(parameter: &str) -> bool {
     parameter.split_once('=').is_some_and(|(name, _)| {
-        keywords::find(name).is_some() || dialects::translate(name, "").is_some()
+        let name = percent_decode_str(name).decode_utf8_lossy();
+        keywords::find(&name).is_some() || dialects::translate(&name, "").is_some()
     })
 }
 
@@ -178,7 +179,7 @@ fn parse_query(query: &str) -> Result<Vec<Pair>, Error> {
             return Err(malformed("a parameter follows a second `?` or a `;`", hint));
         }
 
-        let value = decode(value);
+        let value = sqlx::decode_value(&name, dialects::keyword(&name), value);
         // SQLAlchemy lists failover hosts as `host=a:1&host=b:2`.
         let parts: Vec<&[u8]> = value.split(|byte| *byte == b':').collect();
         match (name.as_str(), parts.as_slice()) {
@@ -187,7 +188,10 @@ fn parse_query(query: &str) -> Result<Vec<Pair>, Error> {
                 ports.resize(hosts.len() - 1, Vec::new());
                 ports.push(port.to_vec());
             }
-            ("host", _) => hosts.push(value),
+            ("host", _) => match value.as_slice() {
+                [b'[', address @ .., b']'] => hosts.push(address.to_vec()),
+                _ => hosts.push(value),
+            },
             ("port", _) => ports.push(value),
             _ => pairs.push((name, value)),
         }
@@ -195,15 +199,13 @@ fn parse_query(query: &str) -> Result<Vec<Pair>, Error> {
 
     pairs.extend(hosts.into_iter().map(|host| ("host".to_owned(), host)));
     pairs.extend(ports.into_iter().map(|port| ("port".to_owned(), port)));
-    Ok(join_lists(pairs))
+    Ok(join_lists(sqlx::join_options(pairs)))
 }
 
 /// Whether a value has swallowed a parameter that has an effect, as in `a=b?sslmode=require`.
 fn hides_parameter(name: &str, value: &str) -> bool {
-    let is_free_text = matches!(
-        dialects::translate(name, ""),
-        Some(Meaning::Alias("options" | "password" | "sslpassword"))
-    );
+    let is_free_text =
+        matches!(dialects::keyword(name), Some("options" | "password" | "sslpassword"));
     let tails = value.split(['?', ';']).skip(1).filter_map(|tail| tail.split_once('='));
     let mut hidden = tails.filter_map(|(name, value)| dialects::translate(name.trim(), value));
     !is_free_text && hidden.any(|meaning| !matches!(meaning, Meaning::Irrelevant))
@@ -230,7 +232,7 @@ fn join_lists(mut pairs: Vec<Pair>) -> Vec<Pair> {
 }
 
 /// Decodes percent escapes. A `%` that begins no escape stands for itself.
-fn decode(text: &str) -> Vec<u8> {
+pub(crate) fn decode(text: &str) -> Vec<u8> {
     percent_decode_str(text).collect()
 }
 

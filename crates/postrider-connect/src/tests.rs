@@ -90,6 +90,71 @@ fn pasted_urls_and_those_of_other_drivers_are_accepted() {
 }
 
 #[test]
+fn the_urls_that_sqlx_reads_or_writes_have_its_meaning() {
+    for (query, expected) in [
+        ("options[statement_timeout]=30s", "options=-c statement_timeout=30s"),
+        ("options%5Ba.b%5D=c@d", "options=-c a.b=c@d"),
+        ("options[a]=1&options=-cb%3D2&options[c]=", "options=-c a=1 -cb=2 -c c="),
+        ("options[a]=b,+c%20d%5C%2B%09", "options=-c a=b,\\ c\\ d\\\\+\\\t"),
+        ("options=-c+a%3Db+-c+c%3Dd", "options=-c a=b -c c=d"),
+        (
+            "ssl-mode=VERIFY-CA&ssl-ca=a&statement-cache-capacity=0",
+            "sslmode=verify-ca|sslrootcert=a",
+        ),
+        ("ssl-root-cert=a&ssl-cert=b&ssl-key=c", "sslrootcert=a|sslcert=b|sslkey=c"),
+        ("sslrootcert=file%3A+%2Fa+b%2Bc&sslkey=file%3A+d", "sslrootcert=/a b+c|sslkey=d"),
+        ("sslcert=-----BEGIN+A-----%0Aa%2Bpwd%3D", "sslcert=-----BEGIN A-----\na+pwd="),
+        // These work in libpq, and keep its meaning.
+        ("options=-cTimeZone%3DUTC+1&sslcert=a+b", "options=-cTimeZone=UTC+1|sslcert=a+b"),
+        ("options=-ca%3D1&options=-cb%3D2", "options=-cb=2"),
+        ("sslcert=-----BEGIN%20A-----%0Aa+b", "sslcert=-----BEGIN A-----\na+b"),
+    ] {
+        let found = resolved(&format!("postgres://u:p@h?{query}"), "");
+        assert_eq!(found, format!("host=h|user=u|password=p|{expected}"), "{query}");
+    }
+
+    for (text, expected) in [
+        (
+            "postgres://u%40a@%2Frun%2Fpg:1?sslmode=prefer",
+            "host=/run/pg|port=1|user=u@a|sslmode=prefer",
+        ),
+        ("postgres:///?host=/run/pg&port=1&dbname=d", "host=/run/pg|port=1|dbname=d"),
+        ("postgres://h?hostaddr=%3A%3A1", "host=h|hostaddr=::1"),
+        ("postgres://?host=[::1]", "host=::1"),
+    ] {
+        assert_eq!(resolved(text, ""), expected, "{text}");
+    }
+}
+
+#[cfg(feature = "tls")]
+#[test]
+fn pem_text_stands_for_a_file_and_is_never_shown() {
+    let made = rcgen::generate_simple_self_signed(["h".to_owned()]).unwrap();
+    let (certificate, key) = (made.cert.pem(), made.signing_key.serialize_pem());
+    let other_key = rcgen::KeyPair::generate().unwrap().serialize_pem();
+    let connect = |root: &str, certificate: &str, key: &str| {
+        let [root, certificate, key] = [root, certificate, key].map(|pem| {
+            let encoded =
+                percent_encoding::utf8_percent_encode(pem, percent_encoding::NON_ALPHANUMERIC);
+            encoded.to_string().replace("%2D", "-").replace("%20", "+")
+        });
+        let files = format!("sslrootcert={root}&sslcert={certificate}&sslkey={key}");
+        Server::without_environment(&format!("postgres://u@h?sslmode=verify-full&{files}"))
+    };
+
+    connect(&certificate, &certificate, &key).unwrap();
+    for (root, own, own_key, expected) in [
+        (&key[..], &certificate[..], &key[..], "sslrootcert: the PEM text"),
+        (&certificate, &key, &key, "sslcert: the PEM text"),
+        (&certificate, &certificate, &key[..100], "the PEM text"),
+        (&certificate, &certificate, &other_key, "does not match"),
+    ] {
+        let shown = format!("{:?}", connect(root, own, own_key).expect_err(expected));
+        assert!(shown.contains(expected) && !shown.contains(&key[30..60]), "{shown}");
+    }
+}
+
+#[test]
 fn variables_supply_only_what_the_string_leaves_out() {
     for (text, variables, expected) in [
         ("", "PGHOST=h PGPASSWORD=a@%41 PGSSLMODE=", "host=h|password=a@%41"),
@@ -117,6 +182,8 @@ fn refusals_name_the_cause_and_no_part_of_the_password() {
         ("postgres://u:Geheim@[::1/d", "", "IPv6"),
         ("postgres://u:Geheim%00@h", "", "NUL"),
         ("postgres://u:Geheim@h?sslmod=require", "", "unknown parameter `sslmod`"),
+        ("postgres://u:Geheim@h?options[a=b", "", "unknown parameter `options[a`"),
+        ("postgres://h?password=a&Geheim[a]=b", "", "%26"),
         ("postgres://h?password=a&Geheim=b", "", "%26"),
         ("postgres://h?password=a&Geheim", "", "%26"),
         ("postgres://h/d&password=Geheim", "", "separators"),
@@ -201,6 +268,7 @@ fn fuzzed_connection_strings_are_parsed_or_refused() {
         "postgres://u:p%40@h:1,[::1]:2/d?connect_timeout=5&options=-c%20a%3Db",
         r"host=h,i port=1,2 password='a\' b' keepalives_idle=9",
         "jdbc:postgresql://h/d?user=u&ssl=true",
+        "postgres://h?options[a]=b+c&sslkey=file%3A+a&sslcert=-----BEGIN+A-----",
         "Host=h;Port=1;Username=u",
     ];
     postrider_fuzz::text(&examples, &|text| {

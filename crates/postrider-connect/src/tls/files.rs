@@ -15,20 +15,34 @@ use zeroize::Zeroizing;
 use crate::Error;
 use crate::environment::{read_file, read_private_file};
 use crate::parameters::Parameters;
-use crate::{misconfigured, warn_once};
+use crate::{misconfigured, sqlx, warn_once};
 
-/// A file and the parameter that it belongs to.
+/// A file and the parameter that it belongs to. As in sqlx, PEM text may stand for the path.
 struct File<'a>(&'static str, &'a Path);
 
 impl File<'_> {
+    /// Returns the PEM text that was given instead of a path.
+    fn inline(&self) -> Option<&str> {
+        self.1.to_str().filter(|text| sqlx::is_pem(text))
+    }
+
+    fn exists(&self) -> bool {
+        self.inline().is_some() || self.1.exists()
+    }
+
+    /// Never quotes PEM text, which may contain a private key.
     fn error(&self, problem: impl Display) -> Error {
-        let message = format!("{}: `{}` cannot be read: {problem}", self.0, self.1.display());
+        let message = match self.inline() {
+            Some(_) => format!("{}: the PEM text cannot be read: {problem}", self.0),
+            None => format!("{}: `{}` cannot be read: {problem}", self.0, self.1.display()),
+        };
         misconfigured(message, "name a readable file in PEM or DER format").with_field(self.0)
     }
 
     /// Reads the file with `read`, and returns it as PEM text.
     fn text(&self, read: fn(&Path) -> io::Result<Vec<u8>>) -> Result<Zeroizing<String>, Error> {
-        let bytes = Zeroizing::new(read(self.1).map_err(|error| self.error(error))?);
+        let bytes = self.inline().map_or_else(|| read(self.1), |text| Ok(text.into()));
+        let bytes = Zeroizing::new(bytes.map_err(|error| self.error(error))?);
         to_pem(&bytes).map_err(|error| self.error(format!("it {error}")))
     }
 
@@ -123,7 +137,7 @@ pub(super) fn identity(parameters: &Parameters) -> Result<Option<Identity>, Erro
     match read_identity(parameters, &path) {
         // libpq continues if the file is missing. An unusable default certificate is skipped too,
         // because it may be meant for another server.
-        Err(error) if !path.exists() || parameters.text("sslcert").is_none() => {
+        Err(error) if !File("sslcert", &path).exists() || parameters.text("sslcert").is_none() => {
             warn_once(format!("connecting without a client certificate: {error}"));
             Ok(None)
         }
