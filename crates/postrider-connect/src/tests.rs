@@ -130,7 +130,8 @@ fn the_urls_that_sqlx_reads_or_writes_have_its_meaning() {
 #[test]
 fn pem_text_stands_for_a_file_and_is_never_shown() {
     let made = rcgen::generate_simple_self_signed(["h".to_owned()]).unwrap();
-    let (certificate, key) = (made.cert.pem(), made.signing_key.serialize_pem());
+    let certificate = made.cert.pem();
+    let key = made.signing_key.serialize_pem();
     let other_key = rcgen::KeyPair::generate().unwrap().serialize_pem();
     let connect = |root: &str, certificate: &str, key: &str| {
         let [root, certificate, key] = [root, certificate, key].map(|pem| {

@@ -129,7 +129,7 @@ fn router(web: &Web, pages: Pages, extra: Router<Web>) -> Router {
     fleet::route(routes, databases.clone(), move || mount::base_paths(&web))
 }
 
-/// Adds what all routes share: base paths, the check of the origin, limits, error pages and headers.
+/// Adds what all routes share: base paths, the origin check, limits, error pages and headers.
 fn with_guards(routes: Router<Web>, web: &Web, pages: Pages) -> Router {
     mount::router(routes.method_not_allowed_fallback(method_not_allowed), web)
         .layer(middleware::from_fn(origin::check))

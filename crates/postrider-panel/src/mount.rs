@@ -118,8 +118,8 @@ impl Panel {
         self
     }
 
-    /// Ends the API's waiting requests within five seconds after `signal` resolves. Otherwise axum's
-    /// graceful shutdown waits for them, for up to 30 seconds. The panel's pages never wait.
+    /// Ends the API's waiting requests within five seconds after `signal` resolves. Otherwise
+    /// axum's graceful shutdown waits for them, for up to 30 seconds. The panel's pages never wait.
     pub fn with_graceful_shutdown(
         mut self,
         signal: impl Future<Output = ()> + Send + 'static,

@@ -257,3 +257,34 @@ async fn a_misplaced_url_is_not_echoed() {
         assert!(!ended.code(2).complains("not shown").err.contains("Geheim"), "{line}");
     }
 }
+
+#[tokio::test]
+#[ignore = "full tier: needs OpenSSL"]
+async fn the_settings_and_certificates_in_a_url_of_sqlx_reach_the_server() {
+    let mut fixture = Fixture::with_certificates().await;
+    fixture.serve("v1", "").await;
+    let address = format!("localhost:{}/postgres", fixture.server.port());
+
+    let path = |name: &str| format!("file: {}", fixture.home.join(name).display());
+    let text = |name: &str| fs::read_to_string(fixture.home.join(name)).unwrap();
+    let files = ["root.crt", "client.crt", "client.key"];
+    for [root, certificate, key] in [files.map(path), files.map(text)] {
+        // sqlx encodes its parameters with the same crate.
+        let parameters = [
+            ("hostaddr", "127.0.0.1"),
+            ("sslmode", "verify-full"),
+            ("sslrootcert", &root),
+            ("sslcert", &certificate),
+            ("sslkey", &key),
+            ("statement-cache-capacity", "100"),
+            ("options[shop.note]", r"a+b c\d"),
+        ];
+        let url = format!("postgres://by_certificate@{address}");
+        let url = reqwest::Url::parse_with_params(&url, parameters).unwrap();
+
+        let database = postrider::Database::without_environment(url.as_str()).unwrap();
+        let client = database.connect().await.unwrap();
+        let row = client.query_one("show shop.note", &[]).await.unwrap();
+        assert_eq!(row.get::<_, &str>(0), r"a+b c\d");
+    }
+}
