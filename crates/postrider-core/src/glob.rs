@@ -178,6 +178,7 @@ pub(crate) struct Newer {
     pub(crate) discard_event: Option<Box<str>>,
     pub(crate) cancel_event: Option<Box<str>>,
     pub(crate) is_pipelined: bool,
+    pub(crate) chosen: crate::options::Chosen,
 }
 
 impl PartialEq for Contents {

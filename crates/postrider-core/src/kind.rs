@@ -10,26 +10,16 @@ use crate::{Globs, Invalid, Lanes, Policy, Settings, SinkKind, Source, Subscript
 
 /// A job kind: the name and the policy of enqueued jobs whose arguments have the type `A`.
 ///
-/// Pass it with its handler to `EngineBuilder::handle`, which declares it at start. A
-/// [`NewJob`](crate::NewJob) names it, and can be enqueued once it is declared. The start also
-/// validates the kind's options.
+/// `EngineBuilder::job_with` gives you one to set the options on, and declares it at start. The
+/// start also validates those options.
 ///
 /// ```
 /// # use std::time::Duration;
-/// # use postrider_core::{Backoff, Kind, Policy};
-/// #[derive(serde::Deserialize)]
-/// struct Receipt { order_id: i64 }
-///
-/// let policy = Policy {
-///     queue: "mail".into(),
-///     max_attempts: 5,
-///     timeout_ms: 10_000,
-///     backoff: Backoff::exponential(Duration::from_secs(1), Duration::from_secs(60))?,
-///     ..Policy::default()
-/// };
-/// let kind = Kind::<Receipt>::named("mail.receipt")?.policy(policy).version(2);
-/// assert_eq!(kind.name(), "mail.receipt");
-/// # Ok::<(), postrider_core::Invalid>(())
+/// # use postrider_core::Kind;
+/// # struct Receipt;
+/// fn options(kind: Kind<Receipt>) -> Kind<Receipt> {
+///     kind.queue("mail").max_attempts(5).timeout(Duration::from_secs(10))
+/// }
 /// ```
 pub struct Kind<A> {
     declared: Subscription,
@@ -60,19 +50,18 @@ impl<A> Kind<A> {
         Ok(Self { declared, arguments: PhantomData })
     }
 
-    /// Sets the queue, attempts, backoff, timeout and priority. By default a job runs in the queue
-    /// `default` at normal priority, and has 20 attempts of 60 seconds each. The delay between them
-    /// doubles from 2 seconds to 6 hours.
-    ///
-    /// This replaces the whole policy, including its lanes, so call it before [`Kind::lanes`].
+    crate::options::policy_setters!(declared);
+
+    /// Sets the whole [`Policy`] at once. Where it has the default, what an earlier setter such as
+    /// [`Kind::lanes`] has chosen stays.
     #[must_use]
     pub fn policy(mut self, policy: Policy) -> Self {
-        self.declared.policy = policy;
+        self.declared.merge_policy(policy);
         self
     }
 
     /// Limits or orders the jobs that share a key or tenant, across all processes. By default jobs
-    /// run concurrently and in no fixed order. Call this after [`Kind::policy`].
+    /// run concurrently and in no fixed order.
     ///
     /// With [`Lanes::in_order`], the jobs of a [key](crate::NewJob::key()) run one at a time in the
     /// order they were enqueued. A delayed job therefore holds up those behind it. Jobs without a
@@ -90,7 +79,7 @@ impl<A> Kind<A> {
     /// ```
     #[must_use]
     pub fn lanes(mut self, lanes: Lanes) -> Self {
-        self.declared.policy.lanes = Some(lanes);
+        self.declared = self.declared.lanes(lanes);
         self
     }
 

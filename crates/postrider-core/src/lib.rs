@@ -22,13 +22,16 @@ mod glob;
 pub mod input;
 mod invalid;
 mod job;
+mod job_error;
 mod json;
 mod kind;
 mod lanes;
 mod names;
 mod new_job;
+mod options;
 mod outcome;
 mod policy;
+mod round_trip;
 pub mod settings;
 mod sink;
 mod sink_kind;
@@ -52,6 +55,9 @@ pub use event_type::{EventType, Exposure, RESERVED_TYPE_PREFIX, TYPE_BYTES_MAX, 
 pub use glob::{Glob, Globs};
 pub use invalid::Invalid;
 pub use job::{JobState, Origin, Settled};
+pub use job_error::JobError;
+#[doc(hidden)]
+pub use job_error::permanent_mark;
 pub use json::{has_large_exponents, is_storable_json, storable_json};
 pub use kind::Kind;
 pub use lanes::{LANE_RUNNING_MAX, LaneBy, Lanes, OnFailure, Rate};
@@ -60,6 +66,8 @@ pub use names::unknown_name;
 pub use new_job::{ARGUMENTS_BYTES_MAX, NewJob, Unique};
 pub use outcome::{HandlerError, IntoOutcome, Outcome, Suspended};
 pub use policy::{Policy, Priority};
+#[doc(hidden)]
+pub use round_trip::check_round_trip;
 pub use settings::Settings;
 pub use sink::{
     BoxFuture, Feed, Outgoing, REPLAY_ID_HEADER, Setting, SettingKind, Sink, SinkType, SqlFunction,

@@ -279,8 +279,13 @@ impl Unique {
     /// Counts running jobs as duplicates too. Work that arrives during a run is then left to that
     /// run, which may miss it.
     #[must_use]
-    pub fn also_while_running(self) -> Self {
-        self.in_states([JobState::Pending, JobState::Running])
+    pub fn also_while_running(mut self) -> Self {
+        for state in [JobState::Pending, JobState::Running] {
+            if !self.states.contains(&state) {
+                self.states.push(state);
+            }
+        }
+        self
     }
 
     /// Sets the states in which a job counts as a duplicate; there must be at least one. The

@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use crate::Invalid;
+use crate::job_error::{Cause, Course, Mark};
 
 /// The result of one attempt. A handler returns it to store an output or to snooze. Other handlers
 /// can return `()` or `Result<(), HandlerError>`.
@@ -58,6 +59,7 @@ impl Outcome {
 ///
 /// The `?` operator converts to a retry whatever converts to `Box<dyn Error + Send + Sync>`,
 /// including strings. For that to work, this type does not implement [`std::error::Error`] itself.
+/// A [`JobError`](crate::JobError) among the sources chooses another course than a retry.
 /// The job stores the error's text with that of its causes, up to 4 KiB.
 ///
 /// ```
@@ -72,39 +74,48 @@ impl Outcome {
 /// assert!(handle("x").is_err());
 /// ```
 pub struct HandlerError {
-    cause: Box<dyn Error + Send + Sync>,
-    permanent: bool,
-    delay: Option<Duration>,
+    pub(crate) cause: Cause,
+    pub(crate) course: Course,
 }
 
 impl HandlerError {
     /// Creates an error after which the job runs again after its policy's backoff, while it has
     /// attempts left. `?` does the same.
     pub fn retry(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
-        Self { cause: cause.into(), permanent: false, delay: None }
+        Self { cause: cause.into(), course: Course::Retry }
     }
 
     /// Like [`HandlerError::retry`], with `delay` in place of the backoff, as when a server has
     /// sent `Retry-After`. It uses an attempt, which [`Outcome::Snooze`] does not.
     pub fn retry_after(cause: impl Into<Box<dyn Error + Send + Sync>>, delay: Duration) -> Self {
-        Self { delay: Some(delay), ..Self::retry(cause) }
+        Self { cause: cause.into(), course: Course::RetryAfter(delay) }
     }
 
     /// Creates an error that retrying cannot fix, so the job is discarded.
     pub fn permanent(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
-        Self { permanent: true, ..Self::retry(cause) }
+        Self { cause: cause.into(), course: Course::Discard }
     }
 
     /// The delay that [`HandlerError::retry_after`] has chosen.
     #[must_use]
     pub fn delay(&self) -> Option<Duration> {
-        self.delay
+        match self.course {
+            Course::RetryAfter(delay) => Some(delay),
+            _ => None,
+        }
+    }
+
+    /// Whether the error comes from [`JobError::snooze`](crate::JobError::snooze), and so is no
+    /// failure.
+    #[must_use]
+    pub fn is_snooze(&self) -> bool {
+        matches!(self.course, Course::Snooze(_))
     }
 
     /// Whether retrying cannot fix the error.
     #[must_use]
     pub fn is_permanent(&self) -> bool {
-        self.permanent
+        self.course == Course::Discard
     }
 
     /// Whether the error is [`Suspended`], or was caused by it. That is no failure, so pass it on
@@ -117,9 +128,12 @@ impl HandlerError {
     /// ```
     #[must_use]
     pub fn is_suspension(&self) -> bool {
+        self.course == Course::Suspend || self.chain().any(<dyn Error>::is::<Suspended>)
+    }
+
+    fn chain(&self) -> impl Iterator<Item = &(dyn Error + 'static)> {
         let first: &(dyn Error + 'static) = &*self.cause;
         std::iter::successors(Some(first), |error| (*error).source())
-            .any(<dyn Error>::is::<Suspended>)
     }
 }
 
@@ -142,20 +156,23 @@ impl Error for Suspended {}
 
 impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for HandlerError {
     fn from(cause: E) -> Self {
-        Self::retry(cause)
+        let cause = cause.into();
+        Self { course: Mark::course_of(&*cause).unwrap_or(Course::Retry), cause }
     }
 }
 
 impl fmt::Display for HandlerError {
-    /// Writes the error and each of its causes, joined by colons.
+    /// Writes the error and each of its causes, joined by colons. It leaves out a cause that the
+    /// error before it has already quoted.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.cause)?;
-        let mut source = self.cause.source();
-        while let Some(cause) = source {
-            write!(f, ": {cause}")?;
-            source = cause.source();
+        let mut text = self.cause.to_string();
+        for cause in self.chain().skip(1).filter(|cause| !cause.is::<Mark>()) {
+            let cause = format!(": {cause}");
+            if !text.ends_with(&cause) && text != cause[2..] {
+                text.push_str(&cause);
+            }
         }
-        Ok(())
+        f.write_str(&text)
     }
 }
 
@@ -163,8 +180,8 @@ impl fmt::Debug for HandlerError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("HandlerError")
             .field("cause", &self.cause)
-            .field("permanent", &self.permanent)
-            .field("delay", &self.delay)
+            .field("permanent", &self.is_permanent())
+            .field("delay", &self.delay())
             .finish()
     }
 }
@@ -177,8 +194,8 @@ impl fmt::Debug for HandlerError {
 /// | An [`Outcome`], or `Ok` with one | Ends as the outcome says |
 /// | `Err` with a [`HandlerError`] | Is retried, or discarded if the error is permanent |
 ///
-/// A `Result` with another error type is not accepted. Declare [`HandlerError`] as the handler's
-/// error, and let `?` convert the others.
+/// This is for the handlers of `EngineBuilder::handle` and `subscribe`. Those of `job` and
+/// `subscription` return their output, and any error type.
 pub trait IntoOutcome {
     /// Turns the value into the outcome of the attempt.
     fn into_outcome(self) -> Outcome;
@@ -205,7 +222,8 @@ impl<T: IntoOutcome> IntoOutcome for Result<T, HandlerError> {
     fn into_outcome(self) -> Outcome {
         match self {
             Ok(value) => value.into_outcome(),
-            Err(error) if error.permanent => Outcome::Discard(error.to_string()),
+            Err(HandlerError { course: Course::Snooze(delay), .. }) => Outcome::Snooze(delay),
+            Err(error) if error.is_permanent() => Outcome::Discard(error.to_string()),
             Err(error) => Outcome::Retry(error.to_string()),
         }
     }
@@ -218,6 +236,29 @@ impl<T: IntoOutcome> IntoOutcome for Result<T, HandlerError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_cause_that_is_already_quoted_is_left_out() {
+        #[derive(Debug)]
+        struct Outer(&'static str, fmt::Error);
+
+        impl fmt::Display for Outer {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(&self.0.replace("CAUSE", &self.1.to_string()))
+            }
+        }
+
+        impl Error for Outer {
+            fn source(&self) -> Option<&(dyn Error + 'static)> {
+                Some(&self.1)
+            }
+        }
+
+        let text = |words| HandlerError::from(Outer(words, fmt::Error)).to_string();
+        assert_eq!(text("failed: CAUSE"), text("failed"));
+        assert_eq!(text("failed"), format!("failed: {}", fmt::Error));
+        assert_eq!(text("CAUSE"), fmt::Error.to_string());
+    }
 
     #[test]
     fn an_error_means_retry_unless_it_is_permanent() {

@@ -137,7 +137,7 @@ impl From<AllFields> for Subscription {
     fn from(mut fields: AllFields) -> Self {
         let AllFields { batch: batch_max, discard_event, cancel_event, pipelined, .. } = fields;
         *fields.globs.newer_mut() =
-            Newer { batch_max, discard_event, cancel_event, is_pipelined: false };
+            Newer { batch_max, discard_event, cancel_event, ..Newer::default() };
 
         let subscription = Self {
             name: fields.name,
@@ -406,15 +406,13 @@ impl Subscription {
         self.globs.newer().cancel_event.as_deref()
     }
 
-    /// Sets the queue, attempts, backoff, timeout and priority. By default a delivery runs in the
-    /// queue `default` at normal priority, and has 20 attempts of 60 seconds each. The delay
-    /// between them doubles from 2 seconds to 6 hours.
-    ///
-    /// This replaces the whole policy, including its lanes. Call it before [`Self::in_order`],
-    /// [`Self::lanes`] and [`Self::pipelined`].
+    crate::options::policy_setters!();
+
+    /// Sets the whole [`Policy`] at once. Where it has the default, what an earlier setter such as
+    /// [`Self::in_order`] has chosen stays.
     #[must_use]
     pub fn policy(mut self, policy: Policy) -> Self {
-        self.policy = policy;
+        self.merge_policy(policy);
         self
     }
 
@@ -462,6 +460,7 @@ impl Subscription {
         newer.batch_max.get_or_insert(PIPELINED_BATCH);
 
         self.policy.lanes.get_or_insert(Lanes::in_order(OnFailure::Block));
+        self.chosen().lanes = true;
         self
     }
 
@@ -475,10 +474,12 @@ impl Subscription {
     /// `Lanes::by(LaneBy::Tenant, 5)` runs five of each tenant at once. By default only the queue
     /// limits them.
     ///
-    /// This replaces any order that was set before. Call it after [`Self::policy()`].
+    /// This replaces the lanes that were set before. If those had an order or a rate and these do
+    /// not, the engine warns at its start.
     #[must_use]
     pub fn lanes(mut self, lanes: Lanes) -> Self {
-        self.policy.lanes = Some(lanes);
+        self.replace_lanes(lanes);
+        self.chosen().lanes = true;
         self
     }
 

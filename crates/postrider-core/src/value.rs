@@ -17,8 +17,16 @@ use serde_json::value::RawValue;
 pub fn exact_json<T: Serialize + ?Sized>(value: &T) -> Result<Box<RawValue>, Error> {
     let mut bytes = Vec::with_capacity(128);
     let mut writer = serde_json::Serializer::with_formatter(&mut bytes, WithFractions);
-    value.serialize(Finite(&mut writer))?;
+    value.serialize(Finite::<_, false>(&mut writer))?;
     RawValue::from_string(String::from_utf8(bytes).map_err(Error::custom)?)
+}
+
+/// Writes a value with what its JSON leaves out: each `Some` is an array, and each struct has its
+/// name.
+pub(crate) fn marked_json<T: Serialize>(value: &T) -> Result<Vec<u8>, Error> {
+    let mut bytes = Vec::with_capacity(128);
+    value.serialize(Finite::<_, true>(&mut serde_json::Serializer::new(&mut bytes)))?;
+    Ok(bytes)
 }
 
 /// Writes whole floats with `.0`, however large they are.
@@ -47,11 +55,11 @@ impl Formatter for WithFractions {
 
 /// Wraps a serializer, a collection that it has begun, or a value, so that every float in it is
 /// checked.
-struct Finite<T>(T);
+struct Finite<T, const MARKS: bool>(T);
 
-impl<T: Serialize + ?Sized> Serialize for Finite<&T> {
+impl<T: Serialize + ?Sized, const MARKS: bool> Serialize for Finite<&T, MARKS> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.0.serialize(Finite(serializer))
+        self.0.serialize(Finite::<_, MARKS>(serializer))
     }
 }
 
@@ -79,7 +87,7 @@ macro_rules! wrap {
         where
             T: Serialize + ?Sized,
         {
-            self.0.$method($($name,)* &Finite(value))
+            self.0.$method($($name,)* &Finite::<_, MARKS>(value))
         }
     )*};
 }
@@ -87,7 +95,7 @@ macro_rules! wrap {
 /// Implements the methods that begin a collection.
 macro_rules! begin {
     ($($method:ident($($name:ident: $type:ty),*) -> $collection:ident)*) => {$(
-        type $collection = Finite<S::$collection>;
+        type $collection = Finite<S::$collection, MARKS>;
 
         fn $method(self, $($name: $type),*) -> Result<Self::$collection, S::Error> {
             self.0.$method($($name),*).map(Finite)
@@ -98,7 +106,7 @@ macro_rules! begin {
 /// Implements the traits that take the members of a collection.
 macro_rules! collect {
     ($($collection:ident { $($method:ident($($name:ident: $type:ty),*))* })*) => {$(
-        impl<C: ser::$collection> ser::$collection for Finite<C> {
+        impl<C: ser::$collection, const MARKS: bool> ser::$collection for Finite<C, MARKS> {
             type Ok = C::Ok;
             type Error = C::Error;
 
@@ -106,7 +114,7 @@ macro_rules! collect {
             where
                 T: Serialize + ?Sized,
             {
-                self.0.$method($($name,)* &Finite(value))
+                self.0.$method($($name,)* &Finite::<_, MARKS>(value))
             })*
 
             fn end(self) -> Result<C::Ok, C::Error> {
@@ -118,9 +126,29 @@ macro_rules! collect {
 
 type Name = &'static str;
 
-impl<S: Serializer> Serializer for Finite<S> {
+impl<S: Serializer, const MARKS: bool> Serializer for Finite<S, MARKS> {
     type Ok = S::Ok;
     type Error = S::Error;
+    type SerializeStruct = Finite<S::SerializeStruct, MARKS>;
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
+        let value = Finite::<_, MARKS>(value);
+        if MARKS { [value].serialize(self.0) } else { self.0.serialize_some(&value) }
+    }
+
+    fn serialize_struct(
+        self,
+        name: Name,
+        length: usize,
+    ) -> Result<Self::SerializeStruct, S::Error> {
+        // `serde_json` passes raw JSON as a struct with one field and such a name.
+        let is_marked = MARKS && !name.starts_with('$');
+        let mut fields = self.0.serialize_struct(name, length + usize::from(is_marked))?;
+        if is_marked {
+            ser::SerializeStruct::serialize_field(&mut fields, "", name)?;
+        }
+        Ok(Finite(fields))
+    }
 
     fn serialize_f32(self, value: f32) -> Result<S::Ok, S::Error> {
         check_finite(value.into()).and_then(|()| self.0.serialize_f32(value))
@@ -142,7 +170,6 @@ impl<S: Serializer> Serializer for Finite<S> {
     }
 
     wrap! {
-        serialize_some()
         serialize_newtype_struct(name: Name)
         serialize_newtype_variant(name: Name, index: u32, variant: Name)
     }
@@ -154,7 +181,6 @@ impl<S: Serializer> Serializer for Finite<S> {
         serialize_tuple_variant(name: Name, index: u32, variant: Name, length: usize)
             -> SerializeTupleVariant
         serialize_map(length: Option<usize>) -> SerializeMap
-        serialize_struct(name: Name, length: usize) -> SerializeStruct
         serialize_struct_variant(name: Name, index: u32, variant: Name, length: usize)
             -> SerializeStructVariant
     }
