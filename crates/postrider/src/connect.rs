@@ -8,6 +8,8 @@ mod identity;
 mod mark;
 mod pooling;
 mod settings;
+#[cfg(feature = "sqlx")]
+mod sqlx;
 
 use std::sync::Arc;
 use std::time::Duration;

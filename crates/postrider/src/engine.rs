@@ -29,14 +29,18 @@ mod upkeep;
 mod worker;
 
 pub use builder::EngineBuilder;
+#[cfg(feature = "sqlx")]
+pub use consume::JobTransaction;
 pub use consume::pull::{
     NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledDelivery, PulledJob, Receipt,
     ReceiptStatus, Refusal, WORKER_JOBS_MAX,
 };
 pub use consume::{
-    Batch, Children, Delivery, FailedAttempt, Job, JobLogWriter, Race, Steps, Winner,
+    AnyEvents, AwaitedEvent, Batch, Branches, ChildResults, Children, Delivery, FailedAttempt,
+    HandlerCall, HandlerEnd, HandlerFn, HandlerResult, IntoWait, Job, JobLogWriter, Parameters,
+    Race, Steps, TypedWait, Winner, Workflow,
 };
-pub use lifecycle::Handle;
+pub use lifecycle::{Handle, stop_signal};
 pub use observer::Observer;
 pub use pipe::{FollowerPipe, Pipe};
 pub use signals::{ATTEMPT_BUCKETS_MS, Counts, Health, Part, RunReport, Trouble};
@@ -49,22 +53,27 @@ pub use signals::{ATTEMPT_BUCKETS_MS, Counts, Health, Part, RunReport, Trouble};
 ///
 /// ```no_run
 /// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
-/// use postrider::{Database, Delivery, Engine, EventType, HandlerError, Subscription};
+/// use postrider::prelude::*;
 ///
-/// async fn index(delivery: Delivery) -> Result<(), HandlerError> {
-///     println!("{} changed", delivery.event.subject);
-///     Ok(())
+/// #[derive(serde::Serialize, serde::Deserialize, TypedEvent)]
+/// #[event(type = "order.placed")]
+/// struct OrderPlaced {
+///     amount: i64,
+/// }
+///
+/// async fn count(placed: Delivery<OrderPlaced>) {
+///     println!("{} for {} EUR", placed.event.subject, placed.data.amount);
 /// }
 ///
 /// let database = Database::new("postgres://app@localhost/shop")?;
 /// let engine = Engine::builder(database)
 ///     .strict(true)
-///     .declare(EventType::new("order.placed")?.description("An order was placed."))
-///     .subscribe(Subscription::new("search.index", ["order.**"])?.coalesce(), index)
+///     .event::<OrderPlaced>()
+///     .subscription("sales", count)
 ///     .migrate_on_start()
 ///     .start()
 ///     .await?;
-/// engine.run_until(async { _ = tokio::signal::ctrl_c().await }).await?;
+/// engine.run_until(stop_signal()).await?;
 /// # Ok(())
 /// # }
 /// ```
@@ -76,5 +85,21 @@ impl Engine {
     #[must_use]
     pub fn builder(database: crate::Database) -> EngineBuilder {
         EngineBuilder::new(database)
+    }
+
+    /// Returns a builder for an engine on the database of your sqlx pool. The pool also becomes
+    /// [state](EngineBuilder::state), so handlers can take a `PgPool` or a [`JobTransaction`].
+    ///
+    /// The engine opens connections of its own, with the pool's options, so that its work never
+    /// waits behind yours. To change their number, pass a [`Database`](crate::Database) from
+    /// `Database::try_from(&pool)` to [`Engine::builder`], and the pool to `state`.
+    #[cfg(feature = "sqlx")]
+    #[must_use]
+    pub fn with_pool(pool: &sqlx::PgPool) -> EngineBuilder {
+        let builder = match crate::Database::try_from(pool) {
+            Ok(database) => Self::builder(database),
+            Err(error) => Self::builder(crate::Database::placeholder()).refuse(error),
+        };
+        builder.state(pool.clone())
     }
 }

@@ -6,7 +6,8 @@ use std::error::Error as StdError;
 use std::fmt;
 use std::sync::Arc;
 
-use postrider_core::{Invalid, SinkKind};
+pub use postrider_core::Invalid;
+use postrider_core::SinkKind;
 
 /// The sinks of `postrider-sinks` that a build can omit. The Cargo feature of each has its name.
 const OPTIONAL_SINKS: [&str; 8] =
@@ -116,9 +117,10 @@ impl ErrorKind {
 
 /// An error returned by Postrider. Match on its [kind](Error::kind) to handle it.
 ///
-/// `Display` prints only the message. Also log the [hint](Error::hint), which often says what to
-/// do, and the [source](std::error::Error::source). The `?` operator converts an [`Invalid`] to
-/// this type, and in a handler converts this type to a retry.
+/// `Display` prints only the message. The [hint](Error::hint), which often says what to do, is its
+/// first [source](std::error::Error::source), so `anyhow` and a job's stored error show it too. The
+/// `?` operator converts an [`Invalid`] to this type, and in a handler converts this type to a
+/// retry.
 ///
 /// ```no_run
 /// use postrider::{Error, ErrorKind};
@@ -138,10 +140,28 @@ pub struct Error(Box<Inner>);
 struct Inner {
     kind: ErrorKind,
     message: String,
-    hint: Option<String>,
     field: Option<String>,
     sqlstate: Option<String>,
-    source: Option<Arc<dyn StdError + Send + Sync>>,
+    background: Background,
+}
+
+/// What follows the message of an error. With a hint, it is an error that says so.
+#[derive(Debug, Clone, Default)]
+struct Background {
+    hint: Option<String>,
+    cause: Option<Arc<dyn StdError + Send + Sync>>,
+}
+
+impl fmt::Display for Background {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.hint.as_deref().unwrap_or_default())
+    }
+}
+
+impl StdError for Background {
+    fn source(&self) -> Option<&(dyn StdError + 'static)> {
+        self.cause.as_deref().map(|cause| cause as _)
+    }
 }
 
 impl Error {
@@ -150,10 +170,9 @@ impl Error {
         Self(Box::new(Inner {
             kind,
             message: message.into(),
-            hint: None,
             field: None,
             sqlstate: None,
-            source: None,
+            background: Background::default(),
         }))
     }
 
@@ -176,7 +195,7 @@ impl Error {
 
     /// Adds advice on how to fix the error.
     pub(crate) fn with_hint(mut self, hint: impl Into<String>) -> Self {
-        self.0.hint = Some(hint.into());
+        self.0.background.hint = Some(hint.into());
         self
     }
 
@@ -211,7 +230,7 @@ impl Error {
         mut self,
         source: impl Into<Box<dyn StdError + Send + Sync>>,
     ) -> Self {
-        self.0.source = Some(Arc::from(source.into()));
+        self.0.background.cause = Some(Arc::from(source.into()));
         self
     }
 
@@ -224,10 +243,13 @@ impl Error {
         };
 
         let mut error = Self::new(kind, report.message);
-        error.0.hint = report.hint.filter(|hint| !hint.is_empty());
+        error.0.background.hint = report.hint.filter(|hint| !hint.is_empty());
         error.0.field = report.column.filter(|column| !column.is_empty());
         error.0.sqlstate = report.sqlstate;
-        error.0.source = report.source.map(Arc::from);
+
+        // The driver's error would only repeat what one of Postrider's functions has said.
+        let is_own = error.sqlstate().is_some_and(|code| code.starts_with("PR"));
+        error.0.background.cause = report.source.filter(|_| !is_own).map(Arc::from);
         error
     }
 
@@ -247,7 +269,7 @@ impl Error {
     /// misspelled one. `Display` does not include it.
     #[must_use]
     pub fn hint(&self) -> Option<&str> {
-        self.0.hint.as_deref()
+        self.0.background.hint.as_deref()
     }
 
     /// Returns the name of the rejected input field, if any.
@@ -267,7 +289,7 @@ impl Error {
     #[cfg(feature = "engine")]
     pub(crate) fn chain(&self) -> String {
         let mut text = self.to_string();
-        let mut source = self.source();
+        let mut source = self.0.background.source();
         while let Some(cause) = source.filter(|_| self.sqlstate().is_none()) {
             text.push_str(": ");
             text.push_str(&cause.to_string());
@@ -373,16 +395,17 @@ impl fmt::Debug for Error {
         f.debug_struct("Error")
             .field("kind", &self.0.kind)
             .field("message", &self.0.message)
-            .field("hint", &self.0.hint)
+            .field("hint", &self.0.background.hint)
             .field("sqlstate", &self.0.sqlstate)
-            .field("source", &self.0.source)
+            .field("source", &self.0.background.cause)
             .finish()
     }
 }
 
 impl StdError for Error {
     fn source(&self) -> Option<&(dyn StdError + 'static)> {
-        self.0.source.as_ref().map(|source| source.as_ref() as &(dyn StdError + 'static))
+        let background = &self.0.background;
+        if background.hint.is_some() { Some(background) } else { background.source() }
     }
 }
 

@@ -15,8 +15,11 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 
 use self::checker::{Checker, News, Question, Reach, Waiter};
+use crate::model::awaited::OutputError;
 use crate::model::duration::bounded;
-use crate::{Awaited, Database, Error, ErrorKind, JobEnd, JobRef, LogPage, Schema};
+use crate::{
+    Awaited, Database, Error, ErrorKind, JobEnd, JobHandle, JobRef, LogPage, Schema, TypedJob,
+};
 
 /// The most callers that may wait at once.
 const WAITERS_MAX: usize = 10_000;
@@ -69,6 +72,20 @@ impl Follower {
         let (waiters, arrivals) = mpsc::unbounded_channel();
         tokio::spawn(checker.run(arrivals));
         Self { waiters, slots: Arc::new(Semaphore::new(WAITERS_MAX)) }
+    }
+
+    /// Waits for a job to end, and returns its output. Commit the job's transaction first.
+    ///
+    /// # Errors
+    /// [`OutputError`] says whether the job has failed, the `timeout` has passed, or the call
+    /// itself has failed. The job goes on after a timeout.
+    pub async fn output<A: TypedJob>(
+        &self,
+        job: &JobHandle<A>,
+        timeout: Duration,
+    ) -> Result<A::Output, OutputError> {
+        let (end, _) = self.await_end(job.as_job(), timeout).await?.ok_or(OutputError::TimedOut)?;
+        end.into_output()
     }
 
     /// Waits up to `timeout` for a job to end, through any outage of the database. Commit the

@@ -1,6 +1,6 @@
 //! The inbox: the consumer's proof that it has already applied an event.
 //!
-//! A thin wrapper around the SQL function `first_time`, which marks an event in the transaction
+//! [`Inbox`] calls the SQL function `first_time`, which marks an event in the transaction
 //! that applies it, so the mark is committed if and only if the work is. [`Inbox::consume`] orders
 //! the mark, the work and the acknowledgement so that no event is lost or applied twice.
 

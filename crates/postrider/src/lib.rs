@@ -1,23 +1,19 @@
-//! <!-- The crate documentation is the README; its examples are tested with feature `engine`. -->
+//! <!-- The crate documentation is the README; its examples need `engine` and `sqlx`. -->
 //! <!-- Its links lead to source files. These definitions come first, and so replace them. -->
 //!
 //! [`Error`]: crate::Error
-//! [`EventType`]: crate::EventType
-//! [`Inbox`]: crate::Inbox
+//! [`Inbox`]: crate::inbox::Inbox
 //! [`Kind`]: crate::Kind
-//! [`Lanes`]: crate::Lanes
-//! [`NewEvent`]: crate::NewEvent
-//! [`NewJob`]: crate::NewJob
-//! [`NewSchedule`]: crate::NewSchedule
-//! [`Policy`]: crate::Policy
-//! [`Recorder`]: crate::Recorder
+//! [`NewSchedule`]: crate::schedule::NewSchedule
 //! [`Subscription`]: crate::Subscription
+//! [`TypedEvent`]: trait@crate::TypedEvent
+//! [`TypedJob`]: trait@crate::TypedJob
 //! [`Unique`]: crate::Unique
+//! [`prelude`]: crate::prelude
 //!
 #![cfg_attr(
     feature = "engine",
     doc = "[`Admin`]: crate::admin::Admin",
-    doc = "[`Database`]: crate::Database",
     doc = "[`Delivery`]: crate::Delivery",
     doc = "[`Engine`]: crate::Engine",
     doc = "[`EngineBuilder`]: crate::EngineBuilder",
@@ -25,19 +21,24 @@
     doc = "[`Handle`]: crate::Handle",
     doc = "[`Job`]: crate::Job",
     doc = "[`Periodic`]: crate::Periodic",
-    doc = "[`Steps`]: crate::Steps",
+    doc = "[`Workflow`]: crate::Workflow",
     doc = "[`testing`]: crate::testing",
     doc = ""
 )]
-#![cfg_attr(any(feature = "engine", not(doctest)), doc = include_str!("../README.md"))]
+#![cfg_attr(
+    any(all(feature = "engine", feature = "sqlx"), not(doctest)),
+    doc = include_str!("../README.md")
+)]
 
 mod catch_up;
-mod error;
-mod inbox;
+pub mod error;
+pub mod inbox;
+pub mod prelude;
 mod record;
 mod schema;
 mod sql;
 mod strict;
+mod topics;
 
 #[cfg(feature = "engine")]
 pub mod admin;
@@ -73,51 +74,84 @@ pub mod testing;
 #[cfg(feature = "webhook")]
 pub mod webhook;
 
-pub use catch_up::CatchUp;
-pub use error::{Blame, Error, ErrorKind};
-pub use inbox::{Connection, Consumed, Inbox, Received};
+// What an application names.
+#[doc(inline)]
+pub use error::{Error, ErrorKind};
 pub use postrider_core::{
-    BATCH_MAX, Backoff, Check, EndReason, Event, EventType, Exposure, Glob, Globs, HandlerError,
-    Headers, IntoOutcome, Invalid, JobState, Kind, LANE_RUNNING_MAX, LaneBy, Lanes, NewEvent,
-    NewJob, OnFailure, Origin, Outcome, Payload, Policy, Priority, REPLAY_ID_HEADER, Rate, Setting,
-    SettingKind, Settings, Settled, SinkKind, SinkName, SinkType, Source, Subscription, Suspended,
-    TOMBSTONE_HEADER, TraceContext, TypeName, TypeSchema, Unique, Uuid, input, text,
+    Backoff, Event, EventType, JobError, Kind, LaneBy, Lanes, NewEvent, OnFailure, Priority, Rate,
+    Subscription, Unique, Uuid, input, text,
 };
-#[doc(hidden)]
-pub use record::ImportedEvent;
+pub use postrider_derive::{TypedEvent, TypedJob};
 pub use record::{
-    Cancellation, Enqueued, GroupState, GroupStatus, JobArguments, JobLease, JobRef, JobRequest,
-    JobStatus, NewSchedule, Recorder, ScheduleInfo, ScheduleSet, Transaction, TransactionError,
-    TypedEvent,
+    EventPayload, IntoJob, JobArguments, JobHandle, Recorder, Transaction, TypedEvent, TypedJob,
 };
-pub use schema::{DEFAULT_SCHEMA, Schema};
+pub use schema::Schema;
+pub use topics::{database, event, handler, job, schedule, sink, workflow};
 
 #[cfg(feature = "engine")]
-pub use connect::{Database, DatabaseLogin, Fleet, FleetDatabase, FleetList, PasswordSource};
-#[cfg(feature = "engine")]
-pub use engine::{ATTEMPT_BUCKETS_MS, Children, Counts, FailedAttempt, Job, Observer, Pipe, Steps};
+pub use connect::Database;
+#[cfg(all(feature = "engine", feature = "sqlx"))]
+pub use engine::JobTransaction;
 #[cfg(feature = "engine")]
 pub use engine::{
-    Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, Race, RunReport, Trouble, Winner,
+    Batch, Delivery, Engine, EngineBuilder, Handle, HandlerCall, Job, Workflow, stop_signal,
 };
-#[cfg(feature = "engine")]
-pub use engine::{FollowerPipe, JobLogWriter};
 #[cfg(feature = "engine")]
 pub use follower::Follower;
 #[cfg(feature = "engine")]
-pub use master_keys::MasterKeys;
-#[cfg(feature = "engine")]
-pub use model::awaited::{Awaited, JobEnd};
-#[cfg(feature = "engine")]
-pub use model::job_log::{LogEntry, LogLevel, LogPage};
-#[cfg(feature = "engine")]
-pub use model::rehearsal::{Forecast, Rehearsal, RehearsalFinding};
-#[cfg(feature = "engine")]
-pub use model::step_failure::{StepFailed, StepOptions};
-#[cfg(feature = "engine")]
-pub use model::wait::Wait;
+pub use model::{step_failure::StepOptions, wait::Wait};
 #[cfg(feature = "engine")]
 pub use periodic::Periodic;
+#[cfg(feature = "engine")]
+pub use topics::{pipe, report};
+
+// Released programs find these items here. The documentation shows them only in their modules,
+// except to the check of the releases, which sets `all_paths`.
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use catch_up::CatchUp;
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use error::Blame;
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use inbox::{Connection, Consumed, Inbox, Received};
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use postrider_core::{
+    BATCH_MAX, Check, EndReason, Exposure, Glob, Globs, HandlerError, Headers, IntoOutcome,
+    Invalid, JobState, LANE_RUNNING_MAX, NewJob, Origin, Outcome, Payload, Policy,
+    REPLAY_ID_HEADER, Setting, SettingKind, Settings, Settled, SinkKind, SinkName, SinkType,
+    Source, Suspended, TOMBSTONE_HEADER, TraceContext, TypeName, TypeSchema,
+};
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use record::{
+    Cancellation, Enqueued, GroupState, GroupStatus, JobLease, JobRef, JobRequest, JobStatus,
+    NewSchedule, ScheduleInfo, ScheduleSet, TransactionError,
+};
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use schema::DEFAULT_SCHEMA;
+
+#[cfg(feature = "engine")]
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use connect::{DatabaseLogin, Fleet, FleetDatabase, FleetList, PasswordSource};
+#[cfg(feature = "engine")]
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use engine::{
+    ATTEMPT_BUCKETS_MS, Children, Counts, FailedAttempt, FollowerPipe, Health, JobLogWriter,
+    Observer, Part, Pipe, Race, RunReport, Steps, Trouble, Winner,
+};
+#[cfg(feature = "engine")]
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use master_keys::MasterKeys;
+#[cfg(feature = "engine")]
+#[cfg_attr(not(all_paths), doc(hidden))]
+pub use model::{
+    awaited::{Awaited, JobEnd},
+    job_log::{LogEntry, LogLevel, LogPage},
+    rehearsal::{Forecast, Rehearsal, RehearsalFinding},
+    step_failure::StepFailed,
+};
+
+// Shared with the other crates of Postrider; not a stable interface.
+#[doc(hidden)]
+pub use record::ImportedEvent;
 #[cfg(feature = "engine")]
 #[doc(hidden)]
 pub use repeats::Repeats;

@@ -15,6 +15,8 @@ mod job_request;
 mod schedules;
 mod trace;
 mod transaction;
+mod typed_event;
+mod typed_job;
 
 #[cfg(feature = "deadpool-postgres")]
 mod deadpool;
@@ -29,6 +31,7 @@ mod tokio_postgres;
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
+use std::sync::LazyLock;
 
 use postrider_core::{Headers, NewEvent, Payload, TypeName, Uuid};
 use serde::Serialize;
@@ -43,43 +46,12 @@ pub use job_control::{Cancellation, JobRef, JobStatus};
 pub use job_request::JobRequest;
 pub use schedules::{NewSchedule, ScheduleInfo, ScheduleSet};
 pub use transaction::{Transaction, TransactionError};
+pub use typed_event::{EventPayload, TypedEvent};
+pub use typed_job::{IntoJob, JobHandle, TypedJob, TypedRequest};
 
 use self::trace::with_active_trace;
 use crate::sql::calls::{self, Call, CallTexts};
 use crate::{Error, ErrorKind, Schema};
-
-/// A payload type that belongs to one event type, so that the type's name is written once. Record
-/// it with [`Recorder::record_typed`], or add options to the event of [`TypedEvent::about`].
-///
-/// A handler reads it back with `delivery.event.data::<OrderPlaced>()`. Implementing the trait does
-/// not declare the [`EventType`](crate::EventType).
-///
-/// ```
-/// use postrider::TypedEvent;
-/// #[derive(serde::Serialize, serde::Deserialize)]
-/// struct OrderPlaced { order_id: i64, amount: i64 }
-/// impl TypedEvent for OrderPlaced {
-///     const TYPE: &'static str = "order.placed";
-/// }
-/// let event = OrderPlaced { order_id: 42, amount: 12 }.about("order:42")?.tenant("acme")?;
-/// assert_eq!(event.payload.as_json(), Some(r#"{"order_id":42,"amount":12}"#));
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-pub trait TypedEvent: Serialize {
-    /// The event type, such as `order.placed`.
-    const TYPE: &'static str;
-
-    /// Creates an event about `subject` with `self` as its payload.
-    ///
-    /// # Errors
-    /// [`ErrorKind::Invalid`] when the type, the subject or the data is invalid.
-    fn about(&self, subject: impl Into<String>) -> Result<NewEvent, Error>
-    where
-        Self: Sized,
-    {
-        Ok(NewEvent::new(Self::TYPE, subject)?.data(self)?)
-    }
-}
 
 /// A worker's lease on a running job: the job id and the token that proves ownership.
 ///
@@ -154,6 +126,11 @@ impl Recorder {
     #[must_use]
     pub fn new(schema: &Schema) -> Self {
         Self { texts: CallTexts::new(schema) }
+    }
+
+    fn of_default_schema() -> &'static Self {
+        static DEFAULT: LazyLock<Recorder> = LazyLock::new(Recorder::default);
+        &DEFAULT
     }
 
     /// Runs a statement in the caller's transaction, and returns its only value.
@@ -236,11 +213,8 @@ impl Recorder {
         Ok(())
     }
 
-    /// Records an event of the type `E::TYPE` about `subject`, with `event` as its payload, and
-    /// returns its id.
-    ///
-    /// To give it a tenant, a key or headers, call [`TypedEvent::about`] and [`Recorder::record`]
-    /// instead.
+    /// Records the event of [`TypedEvent::about`], and returns its id. New code calls
+    /// [`EventPayload::record`].
     ///
     /// # Errors
     /// See [`Recorder::record`].

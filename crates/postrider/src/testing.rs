@@ -108,6 +108,18 @@ impl Testing {
         Self { database: database.clone(), schema: schema.clone() }
     }
 
+    /// Installs Postrider's schema in the database of a pool, such as the one that `#[sqlx::test]`
+    /// gives a test, and creates the helpers for it.
+    ///
+    /// # Errors
+    /// Those of [`migrate::apply`](crate::migrate::apply), and if the database cannot be reached.
+    #[cfg(feature = "sqlx")]
+    pub async fn with_pool(pool: &sqlx::PgPool) -> Result<Self, Error> {
+        let testing = Self::new(&Database::try_from(pool)?, &Schema::default());
+        crate::migrate::apply(&mut testing.database.connect().await?, &testing.schema).await?;
+        Ok(testing)
+    }
+
     /// Returns all events that the transaction sees, its own included, oldest first.
     ///
     /// # Errors

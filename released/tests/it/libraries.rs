@@ -39,6 +39,25 @@ const NEVER_SEND: [&str; 3] = [
 const RENAMED: [(&str, &str); 1] = [("Told", "ReceiptStatus")];
 const _: fn(postrider::admin::Told) -> postrider::admin::ReceiptStatus = |same| same;
 
+/// What the comparison cannot see, because it now follows from a type parameter's default or from
+/// a blanket implementation. The constant below shows that it holds.
+const IMPLIED: [&str; 6] = [
+    "postrider::Delivery: no longer impl Clone",
+    "postrider::Delivery: no longer impl Debug",
+    "postrider::Delivery: no longer impl Send",
+    "postrider::Delivery: no longer impl Sync",
+    "postrider::Delivery: no longer impl Unpin",
+    "postrider::StepFailed: no longer impl From<StepFailed> for HandlerError",
+];
+const _: fn(postrider::Delivery, postrider::StepFailed) = |delivery, failure| {
+    fn is_plain(_: &(impl Clone + std::fmt::Debug + Send + Sync + Unpin)) {}
+    fn is_send(_: impl Send) {}
+
+    is_plain(&delivery);
+    is_send(delivery.stop_requested());
+    drop(postrider::HandlerError::from(failure));
+};
+
 /// Stands between the path and the facts of an item.
 const SEPARATOR: &str = " | ";
 
@@ -52,7 +71,7 @@ fn is_cast_of_sink_kind(broken: &str) -> bool {
 async fn describe(mut rustdoc: Command, name: &str, directory: &Path) -> Value {
     // JSON output is unstable.
     rustdoc.env("RUSTC_BOOTSTRAP", "1").args(["-Zunstable-options", "--output-format=json"]);
-    rustdoc.args(["--cap-lints=allow", "--out-dir"]).arg(directory);
+    rustdoc.args(["--cfg=all_paths", "--cap-lints=allow", "--out-dir"]).arg(directory);
     run_to_end(rustdoc).await.code(0);
     let json = std::fs::read(directory.join(name).with_extension("json")).unwrap();
     serde_json::from_slice(&json).unwrap()
@@ -127,7 +146,8 @@ async fn every_public_item_of_a_release_can_be_used_as_before() {
         broken.extend(contract(text.lines()).broken_by(&now));
         released.extend(text.lines().map(str::to_owned));
     }
-    let broken: Vec<_> = broken.into_iter().filter(|one| !is_cast_of_sink_kind(one)).collect();
+    let is_allowed = |one: &String| is_cast_of_sink_kind(one) || IMPLIED.contains(&one.as_str());
+    let broken: Vec<_> = broken.into_iter().filter(|one| !is_allowed(one)).collect();
     assert!(broken.is_empty(), "users of a release rely on this:\n{}", broken.join("\n"));
 
     let paths: BTreeSet<_> =

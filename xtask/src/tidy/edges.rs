@@ -8,19 +8,21 @@ use serde_json::Value;
 
 /// For each crate, what it may depend on within the workspace. A crate that is not listed may
 /// depend on all others.
-const ALLOWED: [(&str, &[&str]); 20] = [
+const ALLOWED: [(&str, &[&str]); 21] = [
     ("postrider-core", &[]),
     (
         "postrider",
         &[
             "postrider-connect",
             "postrider-core",
+            "postrider-derive",
             "postrider-http-client",
             "postrider-sql",
             "postrider-system",
             "postrider-webhook",
         ],
     ),
+    ("postrider-derive", &[]),
     ("postrider-sql", &[]),
     ("postrider-connect", &["postrider-core", "postrider-system", "postrider-tls"]),
     ("postrider-sinks", &["postrider-core", "postrider-tls"]),

@@ -20,7 +20,7 @@ const LAYERS: &[&[&str]] = &[
     &["store", "follower", "testing"],
     &["admin"],
     &["engine"],
-    &["for_tests"],
+    &["for_tests", "prelude", "topics"],
 ];
 
 pub(super) fn check(files: &[File]) -> Vec<Problem> {

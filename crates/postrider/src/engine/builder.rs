@@ -4,6 +4,7 @@ mod app;
 mod backfill;
 mod declare;
 mod fleet;
+mod handlers;
 mod keys;
 mod pool;
 mod rehearse;
@@ -14,16 +15,18 @@ mod versions;
 mod watches;
 
 use std::collections::HashMap;
+use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use postrider_core::{EventType, HandlerError, IntoOutcome, Kind, SinkType, Subscription};
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 use self::app::App;
-use super::consume::{Batch, Delivery, FailedAttempt, FailureHooks, Handler, Job};
+use super::consume::{Batch, Delivery, FailedAttempt, FailureHooks, Handler, Job, Surroundings};
 use super::lease::LEASE;
 use super::relay::RelayConfig;
 use crate::model::duration::bounded;
@@ -39,11 +42,12 @@ type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 ///
 /// | To | Call |
 /// |---|---|
-/// | Declare an event type | [`declare`](Self::declare) |
-/// | Handle events | [`subscribe`](Self::subscribe), [`subscribe_batch`](Self::subscribe_batch) |
-/// | Handle jobs | [`handle`](Self::handle) |
-/// | Handle events exactly once | [`subscribe_in_transaction`](Self::subscribe_in_transaction) |
-/// | Handle jobs exactly once | [`handle_in_transaction`](Self::handle_in_transaction) |
+/// | Handle jobs | [`job`](Self::job), [`job_with`](Self::job_with) |
+/// | Declare an event type | [`event`](Self::event), [`declare`](Self::declare) |
+/// | Handle events of one type | [`subscription`](Self::subscription) |
+/// | Handle events of many types, or in bulk | [`subscription_to`](Self::subscription_to) |
+/// | Give handlers a pool or a client | [`state`](Self::state) |
+/// | Run code around every handler | [`around`](Self::around), [`on_failure`](Self::on_failure) |
 /// | Enqueue jobs by the clock | [`periodic`](Self::periodic), [`timer`](Self::timer) |
 /// | Send events to a broker | [`forward`](Self::forward), [`sink`](Self::sink) |
 /// | Record a table's changes | [`watch`](Self::watch) |
@@ -92,11 +96,23 @@ pub struct EngineBuilder {
     /// `None` leaves it to the environment.
     continue_after_rollback: Option<bool>,
     failure_hooks: FailureHooks,
+    surroundings: Surroundings,
     /// The last invalid setting. The builder's methods cannot fail, so the start reports it.
     problem: Option<Error>,
     keys: Option<MasterKeys>,
     #[cfg(feature = "webhook")]
     webhooks: Option<crate::webhook::Webhooks>,
+}
+
+impl fmt::Debug for EngineBuilder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let handlers = Vec::from_iter(self.subscriptions.iter().map(|own| &own.0.name));
+        f.debug_struct("EngineBuilder")
+            .field("database", &self.database)
+            .field("schema", &self.schema)
+            .field("handlers", &handlers)
+            .finish_non_exhaustive()
+    }
 }
 
 impl EngineBuilder {
@@ -134,6 +150,7 @@ impl EngineBuilder {
             strict: None,
             continue_after_rollback: None,
             failure_hooks: FailureHooks::default(),
+            surroundings: Surroundings::default(),
             problem: None,
             keys: None,
             #[cfg(feature = "webhook")]
@@ -189,7 +206,8 @@ impl EngineBuilder {
     /// Calls `hook` after each failed attempt of this engine's handlers, including a panic or a
     /// timeout. A snooze, a suspension, a cancellation and a shutdown are no failures.
     ///
-    /// Use it to report to an error tracker. Each call adds a hook. A hook must not block, and its
+    /// The engine logs each of them, so use this to report to an error tracker.
+    /// Each call adds a hook. A hook must not block, and its
     /// panic does not affect the job.
     ///
     /// ```no_run
@@ -212,19 +230,8 @@ impl EngineBuilder {
         self
     }
 
-    /// Declares a subscription at start, and calls an async function with each of its deliveries.
-    ///
-    /// The function may return `()`, an [`Outcome`](crate::Outcome), or a `Result` of either with a
-    /// [`HandlerError`]. An error, a panic or a timeout fails the attempt, and the subscription's
-    /// [`Policy`](crate::Policy) decides about the retry. At a timeout, the future is dropped at
-    /// its next `await`.
-    ///
-    /// **The function may run more than once for one event**, for example if its process dies
-    /// before the outcome is stored. Make a repeat harmless with [`Delivery::complete`],
-    /// [`Delivery::idempotency_key`] or an [`Inbox`](crate::Inbox).
-    ///
-    /// To give it state such as a pool, pass a closure that clones that for each call:
-    /// `move |delivery| index(pool.clone(), delivery)`.
+    /// The older form of [`subscription_to`](Self::subscription_to), for single events. The
+    /// function takes no state, and returns [an outcome](IntoOutcome).
     #[must_use]
     pub fn subscribe<F, Fut>(mut self, subscription: Subscription, handler: F) -> Self
     where
@@ -236,7 +243,8 @@ impl EngineBuilder {
     }
 
     /// Handles a subscription's events inside a tokio-postgres transaction of the engine, which
-    /// also completes the delivery. The handler's writes therefore take effect exactly once.
+    /// also completes the delivery. The handler's writes therefore take effect exactly once. With
+    /// sqlx, let a handler take a `JobTransaction` instead.
     ///
     /// The handler returns `Ok(None)`, or `Ok(Some(json))` to store an output. An error rolls the
     /// transaction back and fails the attempt. The handler cannot sleep, wait, or give a step
@@ -279,37 +287,19 @@ impl EngineBuilder {
         self
     }
 
-    /// Handles the events of a batched subscription in bulk: each call gets up to
-    /// [`Subscription::batch`] deliveries, takes one slot and has one timeout. No output is stored.
-    ///
-    /// The start fails unless the subscription has a batch size. A batch handler has no steps and
-    /// no log. [`Batch`] says how its result applies to the deliveries.
-    ///
-    /// ```no_run
-    /// # fn example(builder: postrider::EngineBuilder) -> Result<(), postrider::Error> {
-    /// use postrider::{Batch, HandlerError, Subscription};
-    /// let search = Subscription::new("search.index", ["product.*"])?.batch(200);
-    /// builder.subscribe_batch(search, async |batch: Batch| {
-    ///     for (index, delivery) in batch.deliveries().iter().enumerate() {
-    ///         if delivery.event.subject.len() > 512 {
-    ///             batch.fail(index, HandlerError::permanent("the subject is too long for an id"));
-    ///         }
-    ///     }
-    /// });
-    /// # Ok(())
-    /// # }
-    /// ```
+    /// The older form of [`subscription_to`](Self::subscription_to), for batches. The function
+    /// takes no state, and returns [an outcome](IntoOutcome).
     #[must_use]
     pub fn subscribe_batch<F, Fut>(mut self, subscription: Subscription, handler: F) -> Self
     where
         F: Fn(Batch) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        self.subscriptions.push((subscription, Handler::batch(handler)));
+        self.subscriptions.push((subscription, Handler::plain(handler)));
         self
     }
 
-    /// Handles events in bulk like [`EngineBuilder::subscribe_batch`], in one engine transaction
+    /// Handles events in bulk like [`EngineBuilder::subscription_to`], in one engine transaction
     /// that also completes them. Write nothing for a delivery that you fail or snooze.
     ///
     /// Each call holds a pooled connection; see [`EngineBuilder::subscribe_in_transaction`] for the
@@ -329,7 +319,10 @@ impl EngineBuilder {
             + Sync
             + 'static,
     {
-        self.subscriptions.push((subscription, Handler::batch_in_transaction(handler)));
+        let handler = Handler::in_transaction(move |batch, transaction| {
+            Box::pin(handler(batch, transaction).map(|end| end.map(|()| None)))
+        });
+        self.subscriptions.push((subscription, handler));
         self
     }
 
@@ -395,29 +388,9 @@ impl EngineBuilder {
         self
     }
 
-    /// Declares a job kind at start, and calls an async function with each of its jobs. Results,
-    /// retries and repeats are as for [`EngineBuilder::subscribe`].
-    ///
-    /// The job's arguments are deserialized as `A` before the call. If they do not fit, the attempt
-    /// fails and the job is retried, because during a deployment another worker may understand
-    /// them.
-    ///
-    /// ```no_run
-    /// # fn example(builder: postrider::EngineBuilder) -> Result<(), postrider::Error> {
-    /// use postrider::{HandlerError, Job, JobArguments, Kind};
-    /// #[derive(serde::Serialize, serde::Deserialize)]
-    /// struct Receipt { order_id: i64 }
-    /// impl JobArguments for Receipt {
-    ///     const KIND: &'static str = "mail.receipt";
-    /// }
-    /// async fn send(job: Job<Receipt>) -> Result<(), HandlerError> {
-    ///     println!("a receipt for order {}", job.arguments.order_id);
-    ///     Ok(())
-    /// }
-    /// builder.handle(Kind::named(Receipt::KIND)?, send);
-    /// # Ok(())
-    /// # }
-    /// ```
+    /// The older form of [`job_with`](Self::job_with). The function takes no state, and returns
+    /// [an outcome](IntoOutcome). The compiler does not tie the kind's name to its arguments, so
+    /// this also serves for a name that is known only at run time.
     #[must_use]
     pub fn handle<A, F, Fut>(mut self, kind: Kind<A>, handler: F) -> Self
     where
@@ -425,7 +398,7 @@ impl EngineBuilder {
         F: Fn(Job<A>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        self.subscriptions.push((kind.into_subscription(), Handler::job(handler)));
+        self.subscriptions.push((kind.into_subscription(), Handler::plain(handler)));
         self
     }
 
@@ -463,22 +436,25 @@ impl EngineBuilder {
             + Sync
             + 'static,
     {
-        self.subscriptions.push((kind.into_subscription(), Handler::job_in_transaction(handler)));
+        self.subscriptions.push((kind.into_subscription(), Handler::in_transaction(handler)));
         self
     }
 
     /// Declares a periodic job at start. Its kind must be declared by then: by
-    /// [`EngineBuilder::handle`] here, or by another program. Its jobs are enqueued by any process
+    /// [`EngineBuilder::job`] here, or by another program. Its jobs are enqueued by any process
     /// that runs a relay.
     ///
     /// ```no_run
     /// # fn example(builder: postrider::EngineBuilder) -> Result<(), postrider::Error> {
-    /// use postrider::{Job, Kind, Periodic};
-    /// let nightly = Periodic::new("report.nightly", "report.build", "30 2 * * *")?;
+    /// use postrider::prelude::*;
+    ///
+    /// #[derive(serde::Serialize, serde::Deserialize, TypedJob)]
+    /// #[job(kind = "report.build")]
+    /// struct Report;
+    ///
+    /// let nightly = Periodic::new("report.nightly", Report::KIND, "30 2 * * *")?;
     /// builder
-    ///     .handle(Kind::<serde_json::Value>::named("report.build")?, async |job: Job<_>| {
-    ///         println!("the report of {:?}", job.tick_at);
-    ///     })
+    ///     .job(async |job: Job<Report>| println!("the report of {:?}", job.tick_at))
     ///     .periodic(nightly.time_zone("Europe/Berlin")?);
     /// # Ok(())
     /// # }

@@ -17,6 +17,7 @@
 
 #[cfg(feature = "webhook")]
 pub(super) mod alert;
+mod around;
 mod batch;
 mod call;
 mod caller;
@@ -34,6 +35,7 @@ mod job;
 mod lease_guard;
 mod log_writer;
 mod overlaps;
+mod payload;
 pub(super) mod pipe;
 pub(super) mod pull;
 mod race;
@@ -55,23 +57,31 @@ mod timeout;
 mod together;
 mod trace;
 mod transaction;
+mod typed_wait;
 mod undeclared;
 #[cfg(feature = "webhook")]
 pub(super) mod webhook;
+mod workflow;
 
+pub use around::{HandlerCall, HandlerEnd};
 pub use batch::Batch;
-pub use children::Children;
+pub use children::{ChildResults, Children};
 pub(super) use concurrent::ConcurrentDispatcher;
 pub(super) use consumer::Consumer;
 pub use delivery::Delivery;
 pub use failure::FailedAttempt;
 pub(super) use failure::FailureHooks;
-pub(super) use handler::{Handler, HandlerMode};
+#[cfg(feature = "sqlx")]
+pub use handler::JobTransaction;
+pub use handler::{AnyEvents, HandlerFn, HandlerResult, Parameters};
+pub(super) use handler::{Handler, HandlerMode, Surroundings};
 pub use job::Job;
 pub use log_writer::JobLogWriter;
-pub use race::{Race, Winner};
+pub use race::{Branches, Race, Winner};
 pub(super) use sinks::Sinks;
 pub use steps::Steps;
 pub(super) use stream::{LocalOwner, Owner};
 pub(super) use supervisor::SupervisorContext;
 pub(super) use task::STOP_GRACE;
+pub use typed_wait::{AwaitedEvent, IntoWait, TypedWait};
+pub use workflow::Workflow;

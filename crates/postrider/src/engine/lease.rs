@@ -6,6 +6,7 @@ mod heartbeat;
 pub(super) mod neighbours;
 pub(super) mod rescue;
 mod status;
+pub(super) mod watchdog;
 
 pub(super) use connectivity::Connectivity;
 pub(super) use heartbeat::{Heartbeat, LEASE};

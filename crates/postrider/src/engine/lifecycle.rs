@@ -4,12 +4,14 @@
 //! finished. Each step may wait for the database, so one limit covers them all. A panic in a task
 //! is a bug: it is logged and stops the engine, so that the process does not continue half working.
 
+use std::fmt;
 use std::future::Future;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
 use postrider_core::SinkKind;
+use postrider_system::StopSignals;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinHandle;
 use tracing::{Instrument as _, Span};
@@ -226,19 +228,27 @@ impl Handle {
     /// down if an engine task exits unexpectedly, which indicates a bug. A database outage does not
     /// stop the engine; [`Observer::health`] reports outages.
     ///
-    /// The engine listens for no signal itself. Pass a future that does, such as
-    /// `async { _ = tokio::signal::ctrl_c().await }`. In a container, also wait for SIGTERM.
+    /// The engine listens for no signal itself, so pass [`stop_signal`].
     ///
     /// # Errors
     /// [`ErrorKind::Bug`] if a task exited unexpectedly. Exit with a failure code in that case, so
     /// that the process is restarted.
-    pub async fn run_until(
-        mut self,
-        shutdown: impl Future<Output = ()> + Send,
-    ) -> Result<(), Error> {
+    pub async fn run_until(self, shutdown: impl Future<Output = ()> + Send) -> Result<(), Error> {
+        self.run_while(shutdown).await
+    }
+
+    /// Runs beside a `server` until that has ended, then [shuts down gracefully](Handle::shutdown)
+    /// and returns the server's result. The server's last requests can therefore still wait for
+    /// their jobs.
+    ///
+    /// With axum, pass `axum::serve(listener, app).with_graceful_shutdown(stop_signal())`.
+    ///
+    /// # Errors
+    /// As for [`Handle::run_until`]. The server is then dropped.
+    pub async fn run_while<S: IntoFuture>(mut self, server: S) -> Result<S::Output, Error> {
         self.stages.warns_if_dropped = false;
         let ended = tokio::select! {
-            () = shutdown => Ok(()),
+            result = server => Ok(result),
             name = self.task_ended() => {
                 tracing::error!(task = name, "an engine task exited unexpectedly; stopping");
                 Err(Error::new(ErrorKind::Bug, format!("an engine task exited: {name}"))
@@ -399,6 +409,21 @@ impl Handle {
         let lease = self.connectivity.lease();
         self.connectivity.advance(lease);
         lease
+    }
+}
+
+/// Resolves at Ctrl-C, or at the signal with which a container or a service is stopped. Pass it to
+/// [`Handle::run_until`], or to your server.
+///
+/// # Panics
+/// If the runtime has no I/O driver, or the signals cannot be caught.
+pub async fn stop_signal() {
+    StopSignals::new().expect("the signals to stop can be caught").next().await;
+}
+
+impl fmt::Debug for Handle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Handle").field("observer", &self.observer).finish_non_exhaustive()
     }
 }
 

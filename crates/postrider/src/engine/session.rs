@@ -27,7 +27,7 @@ use super::consume::{
     ConcurrentDispatcher, Consumer, FailureHooks, LocalOwner, Owner, Sinks, SupervisorContext,
 };
 use super::lease::neighbours::Presence;
-use super::lease::{Connectivity, Heartbeat, Phase, SessionStatus, Status};
+use super::lease::{Connectivity, Heartbeat, Phase, SessionStatus, Status, watchdog};
 use super::settle::Settler;
 use super::signals::{Part, Signals};
 use super::worker::Worker;
@@ -314,6 +314,7 @@ impl Sessions {
             process_limit: None,
             isolation: None,
             failure_hooks: FailureHooks::default(),
+            handler_queue: None,
         };
         let worker = self.worker(session, context);
         self.handover.open(Arc::clone(&worker.leases), worker.dispatchers.clone());
@@ -325,7 +326,7 @@ impl Sessions {
         let working = worker.run(Arc::clone(&self.handover), poll, drain_limit);
 
         let tasks = SessionTasks {
-            heartbeat: tokio::spawn(heartbeat.run().in_current_span()),
+            heartbeat: tokio::spawn(watchdog::run_guarded(heartbeat).in_current_span()),
             worker: tokio::spawn(working.in_current_span()),
             status,
             handover: &self.handover,
@@ -383,6 +384,7 @@ impl Sessions {
             if own.runs_application_code() {
                 context.isolation = Some(Arc::clone(&config.isolation));
                 context.failure_hooks = config.failure_hooks.clone();
+                context.handler_queue = (!config.is_piped).then(|| queue.as_str().into());
             }
 
             let consumer = Arc::clone(&own.consumer);

@@ -1,5 +1,7 @@
 //! The results of waiting for a fan-out or a job.
 
+use std::fmt;
+
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
@@ -70,6 +72,16 @@ impl JobEnd {
         serde_json::from_str::<LostOutput>(object.get()).ok().map(|note| note.output_not_stored)
     }
 
+    /// Returns the output of a job whose type says what that is. Null is not stored.
+    pub(crate) fn into_output<T: DeserializeOwned>(self) -> Result<T, OutputError> {
+        if self.state != JobState::Completed {
+            return Err(OutputError::Failed { state: self.state, error: self.last_error });
+        }
+
+        let null = self.output.is_none().then(|| serde_json::from_str("null").ok()).flatten();
+        Ok(null.map_or_else(|| self.output(), Ok)?)
+    }
+
     fn no_output(&self) -> Error {
         let missing = |message: String| Error::new(ErrorKind::NotFound, message);
         match self.state {
@@ -77,6 +89,51 @@ impl JobEnd {
                 missing("the job has no output".into()).with_hint(NO_OUTPUT_HINT)
             }
             state => missing(format!("the job has no output, because it was {}", state.as_str())),
+        }
+    }
+}
+
+/// Why [`Follower::output`](crate::Follower::output) has no output.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum OutputError {
+    /// The job has not ended in time. It goes on.
+    TimedOut,
+    /// The job was discarded or cancelled.
+    Failed {
+        /// Which of the two it was.
+        state: JobState,
+        /// The job's last error.
+        error: Option<String>,
+    },
+    /// The job does not exist, its output is lost or does not fit, or the database has failed.
+    Call(Error),
+}
+
+impl From<Error> for OutputError {
+    fn from(error: Error) -> Self {
+        Self::Call(error)
+    }
+}
+
+impl fmt::Display for OutputError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TimedOut => f.write_str("the job has not ended in time, and goes on"),
+            Self::Failed { state, error: None } => write!(f, "the job was {}", state.as_str()),
+            Self::Failed { state, error: Some(error) } => {
+                write!(f, "the job was {}: {error}", state.as_str())
+            }
+            Self::Call(error) => error.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for OutputError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::Call(error) => error.source(),
+            _ => None,
         }
     }
 }

@@ -1,9 +1,10 @@
 //! The attempts of a single step, and the failure that is stored when they are used up.
 
+use std::error::Error;
 use std::fmt;
 use std::time::Duration;
 
-use postrider_core::{HandlerError, Invalid};
+use postrider_core::{Invalid, permanent_mark};
 use serde_json::value::RawValue;
 
 /// What a step ended with: the JSON of its result, or its failure.
@@ -51,8 +52,8 @@ impl StepOptions {
 
 /// A step or a child has failed for good. Every later run of the handler gets the same failure.
 ///
-/// The `?` operator converts it to a permanent [`HandlerError`], because a retry would not help. It
-/// is no [`std::error::Error`], since those convert to a retry.
+/// A handler that returns it, also inside another error, discards its job, because a retry would
+/// not help.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StepFailed {
@@ -76,8 +77,8 @@ impl fmt::Display for StepFailed {
     }
 }
 
-impl From<StepFailed> for HandlerError {
-    fn from(failure: StepFailed) -> Self {
-        Self::permanent(failure.to_string())
+impl Error for StepFailed {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        Some(permanent_mark())
     }
 }

@@ -16,23 +16,8 @@ use super::{JobRequest, Recorder, Transaction, headers_to_send, to_json};
 use crate::sql::calls;
 use crate::{Error, ErrorKind};
 
-/// The arguments of one job kind, so that the kind's name is written once.
-///
-/// The code that enqueues calls [`JobArguments::job`]. The worker declares the
-/// [`Kind`](crate::Kind) with `Kind::named(Receipt::KIND)`, and its handler receives a
-/// `Job<Receipt>`.
-///
-/// ```
-/// use postrider::JobArguments;
-/// #[derive(serde::Serialize, serde::Deserialize)]
-/// struct Receipt { order_id: i64 }
-/// impl JobArguments for Receipt {
-///     const KIND: &'static str = "mail.receipt";
-/// }
-/// let job = Receipt { order_id: 42 }.job()?.delay(std::time::Duration::from_secs(60));
-/// assert_eq!(job.arguments.get(), r#"{"order_id":42}"#);
-/// # Ok::<(), postrider::Error>(())
-/// ```
+/// The name of a job kind, on the type of its arguments. `#[derive(TypedJob)]` implements it; see
+/// [`TypedJob`](crate::TypedJob).
 pub trait JobArguments: Serialize + DeserializeOwned {
     /// The kind, such as `mail.receipt`.
     const KIND: &'static str;

@@ -4,6 +4,7 @@
 //! calls take one. With `statement_cache_capacity(0)`, as used behind transaction poolers, every
 //! call takes two.
 
+use sqlx::pool::PoolConnection;
 use sqlx::postgres::{PgDatabaseError, PgRow};
 use sqlx::{AssertSqlSafe, PgConnection, Postgres, Row, Transaction as SqlxTransaction};
 
@@ -29,9 +30,19 @@ impl Transaction for SqlxTransaction<'_, Postgres> {
     }
 }
 
-/// Outside an explicit transaction, each call commits separately. For a pooled connection, pass
-/// `&mut *connection`.
+/// Outside an explicit transaction, each call commits separately.
 impl Transaction for PgConnection {
+    async fn call(
+        &mut self,
+        sql: &str,
+        params: &[Option<&str>],
+    ) -> Result<Option<String>, TransactionError> {
+        call(self, sql, params).await
+    }
+}
+
+/// Outside an explicit transaction, each call commits separately.
+impl Transaction for PoolConnection<Postgres> {
     async fn call(
         &mut self,
         sql: &str,

@@ -17,8 +17,10 @@ use crate::error::Report;
 /// wrapper by delegating to the inner transaction.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a transaction that Postrider can record in",
-    note = "enable the feature for your driver: tokio-postgres, deadpool-postgres, sqlx, \
-            diesel-async or sea-orm"
+    note = "pass `&mut` your driver's transaction; a pool is none, so begin one first",
+    note = "turn on the feature of your driver: tokio-postgres, deadpool-postgres, sqlx, \
+            diesel-async or sea-orm",
+    note = "if that is on, `cargo tree --duplicates` shows whether your driver has another version"
 )]
 /// A transaction or connection of your PostgreSQL driver, on which a [`Recorder`](crate::Recorder)
 /// or an [`Inbox`](crate::Inbox) runs its statement.

@@ -5,10 +5,16 @@ use std::time::Duration;
 use anyhow::Result;
 use postrider::testing::Testing;
 use postrider::{Database, Schema};
+use sqlx::PgPool;
 
 /// Returns the database of the page.
 pub(crate) fn database() -> Result<Database> {
     Ok(Database::new(&std::env::var("DATABASE_URL")?)?)
+}
+
+/// Returns the application's pool.
+pub(crate) async fn pool() -> Result<PgPool> {
+    Ok(PgPool::connect(&std::env::var("DATABASE_URL")?).await?)
 }
 
 /// Lets time pass for delays, sleeps and backoffs.

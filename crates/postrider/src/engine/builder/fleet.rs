@@ -90,6 +90,7 @@ impl EngineBuilder {
             #[cfg(feature = "webhook")]
             webhooks: self.webhooks.clone(),
             failure_hooks: self.failure_hooks.clone(),
+            surroundings: self.surroundings.clone(),
             ..*self
         }
     }

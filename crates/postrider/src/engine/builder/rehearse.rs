@@ -137,7 +137,7 @@ impl EngineBuilder {
                 continues_after_rollback,
                 is_rehearsal: true,
             };
-            let consumer = handler.clone().consumer(store, &recorder, mode);
+            let consumer = handler.clone().consumer(store, &recorder, mode, &self.surroundings);
             let handler = Some(Rehearsed::new(&own.name, consumer));
             Some(Concerned { stored: stored.clone(), handler })
         };

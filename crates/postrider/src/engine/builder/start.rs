@@ -26,6 +26,10 @@ const POOLED: &str = "connected through a pooler in transaction mode, so events 
 const READ_ONLY: &str = "default_transaction_read_only is on for this database or role, but the \
     engine writes anyway; stop the engine to stop its writes, or reset that setting";
 
+/// The warning for a kind or subscription whose options have undone each other.
+const LOST_LANES: &str = "later lanes have replaced the order or the rate that an earlier option \
+    set; set the lanes only once";
+
 /// How long startup waits for a server that has no free connections.
 const START_WAIT: Duration = Duration::from_secs(5 * 60);
 
@@ -88,6 +92,7 @@ impl EngineBuilder {
 
         let master_key_ids = self.check_master_keys(&store).await?;
         let recorder = Arc::new(Recorder::new(&self.schema));
+        let surroundings = std::mem::take(&mut self.surroundings);
         let declare = |(subscription, handler): (Subscription, Handler)| {
             let mode = HandlerMode {
                 version: subscription.version,
@@ -98,7 +103,7 @@ impl EngineBuilder {
             Declared {
                 subscription,
                 occupies_connection: handler.occupies_connection(),
-                consumer: handler.consumer(&store, &recorder, mode),
+                consumer: handler.consumer(&store, &recorder, mode, &surroundings),
             }
         };
 
@@ -226,6 +231,11 @@ impl EngineBuilder {
                 return Err(Error::new(ErrorKind::Configuration, message)
                     .with_field("batch")
                     .with_hint("declare it with `batch`, such as 200"));
+            }
+
+            self.check_parameters(&subscription.name, handler)?;
+            if subscription.has_lost_lanes() {
+                tracing::warn!(name = subscription.name, "{LOST_LANES}");
             }
 
             if !names.insert(&subscription.name) {

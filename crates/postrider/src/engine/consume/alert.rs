@@ -82,7 +82,7 @@ pub(crate) fn kind() -> Kind<()> {
 
 /// Creates the handler that sends alerts to `listener`.
 pub(crate) fn handler(webhooks: Webhooks, listener: Arc<Listener>) -> Handler {
-    Handler::job(move |job: Job<Transition>| {
+    Handler::plain(move |job: Job<Transition>| {
         let webhooks = webhooks.clone();
         let listener = Arc::clone(&listener);
         async move { send(&webhooks, &listener, &job).await }

@@ -6,6 +6,7 @@
 //! supervisor looks there only if the call did not return.
 
 use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -125,6 +126,8 @@ pub(crate) struct CallContext {
     pub(super) open_steps: Arc<OpenSteps>,
     /// Set by a consumer whose job can have steps.
     pub(super) steps: OnceLock<Arc<Checkpoints>>,
+    /// Whether the call waits for its turn at a connection.
+    is_queued: AtomicBool,
     /// `None` in a rehearsal, which has no session.
     session: Option<SessionStatus>,
 }
@@ -143,8 +146,23 @@ impl CallContext {
             saved,
             open_steps: Arc::default(),
             steps: OnceLock::new(),
+            is_queued: AtomicBool::new(false),
             session,
         })
+    }
+
+    /// Awaits the call's turn at a connection, and pauses its timeout meanwhile.
+    #[cfg(feature = "sqlx")]
+    pub(super) async fn without_timeout<F: Future>(&self, turn: F) -> F::Output {
+        self.is_queued.store(true, Ordering::Relaxed);
+        let turn = turn.await;
+        self.is_queued.store(false, Ordering::Relaxed);
+        turn
+    }
+
+    /// Whether the job's timeout is paused, also because a step runs under its own.
+    pub(super) fn is_timeout_paused(&self) -> bool {
+        self.is_queued.load(Ordering::Relaxed) || self.open_steps.has_timer()
     }
 
     /// Whether other processes may have taken the call's jobs, judged by the clock at this moment.

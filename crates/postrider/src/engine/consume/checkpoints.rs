@@ -35,7 +35,9 @@ use self::log::RunLog;
 pub(super) use self::open_steps::OpenSteps;
 pub(super) use self::races::RaceResult;
 pub(super) use self::request::{Branch, Place, Reply, Request, StepChange, Ticket, Work};
-pub(super) use self::rules::{warning_of_missing_log, warning_of_timeout};
+pub(super) use self::rules::{
+    warning_of_changed_result, warning_of_missing_log, warning_of_timeout,
+};
 pub(super) use self::trial::{Purpose, Trial, WaitEnd};
 use super::stop::StopReason;
 use crate::JobLease;

@@ -4,96 +4,113 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::marker::PhantomData;
 
-use postrider_core::HandlerError;
+use postrider_core::{HandlerError, JobError};
 use serde::de::DeserializeOwned;
 
 use super::checkpoints::{Request, StepHalt, Work};
-use super::steps::{Steps, read};
+use super::workflow::{Workflow, read};
 use crate::model::awaited::NO_OUTPUT_HINT;
 use crate::model::children::{ChildCounts, ChildResult, NewChildren};
 use crate::model::step_failure::StepFailed;
-use crate::{Error, JobRequest};
+use crate::{Error, IntoJob, JobRequest, TypedJob};
 
-impl Steps {
+/// The output of a job. The alias is private, so that the documentation spells it out.
+type OutputOf<J> = <<J as IntoJob>::Arguments as TypedJob>::Output;
+
+impl Workflow {
     /// Starts a job as a child in this job's tenant, and suspends this one until the child has
     /// ended. The child is started exactly once, and cancelled with its parent.
     ///
-    /// The inner `Result` is the child's output, which its handler stores with
-    /// [`Outcome::done_with`](crate::Outcome::done_with). It is a [`StepFailed`] if the child was
-    /// discarded or cancelled. For a child without an output, let `T` be `()`.
+    /// The inner `Result` is the child's output, or a [`StepFailed`] if the child was discarded or
+    /// cancelled. Write `.await??` to discard the parent in that case.
     ///
     /// ```no_run
-    /// # use postrider::{HandlerError, Job, NewJob};
-    /// # async fn example(job: Job<i64>) -> Result<(), HandlerError> {
-    /// let quote = NewJob::new("carrier.quote")?.arguments(&job.arguments)?;
-    /// let price: i64 = match job.steps().call("quote", quote).await? {
-    ///     Ok(price) => price,
-    ///     Err(_failure) => 100,
-    /// };
+    /// # use postrider::prelude::*;
+    /// #[derive(serde::Serialize, serde::Deserialize, TypedJob)]
+    /// #[job(kind = "carrier.quote", output = u32)]
+    /// struct Quote {
+    ///     parcel: i64,
+    /// }
+    ///
+    /// # async fn example(steps: &Workflow) -> Result<(), JobError> {
+    /// let price = steps.call("quote", Quote { parcel: 7 }).await?.unwrap_or(100);
     /// # Ok(())
     /// # }
     /// ```
     ///
     /// # Errors
-    /// As for [`Steps::sleep`]. Also if the kind is not declared, the job is unique or in a group,
-    /// or its output is not a `T`.
-    pub async fn call<T: DeserializeOwned>(
+    /// As for [`Workflow::sleep`]. Also if the kind is not declared, the job is unique or in a
+    /// group, or its output does not fit its type.
+    pub async fn call<J: IntoJob>(
         &self,
         name: &str,
-        job: impl Into<JobRequest>,
-    ) -> Result<Result<T, StepFailed>, HandlerError> {
-        self.map(name, [job.into()]).await?.only().await
+        job: J,
+    ) -> Result<Result<OutputOf<J>, StepFailed>, JobError> {
+        Ok(self.map(name, [job]).await?.0.only().await?)
     }
 
-    /// Like [`Steps::call`], but the child goes on if this job is cancelled.
+    /// Like [`Workflow::call`], but the child goes on if this job is cancelled.
     ///
     /// # Errors
-    /// See [`Steps::call`].
-    pub async fn call_detached<T: DeserializeOwned>(
+    /// See [`Workflow::call`].
+    pub async fn call_detached<J: IntoJob>(
         &self,
         name: &str,
-        job: impl Into<JobRequest>,
-    ) -> Result<Result<T, StepFailed>, HandlerError> {
-        self.map_detached(name, [job.into()]).await?.only().await
+        job: J,
+    ) -> Result<Result<OutputOf<J>, StepFailed>, JobError> {
+        Ok(self.map_detached(name, [job]).await?.0.only().await?)
     }
 
     /// Starts up to 100,000 jobs as children in one transaction, and suspends this job until all
-    /// have ended. Returns their outputs and failures in the order of `jobs`; see [`Steps::call`].
+    /// have ended. Returns their outputs and failures in the order of `jobs`; see
+    /// [`Workflow::call`].
     ///
     /// Their arguments and options may have 64 MiB together. Every run must ask for the same
     /// children, in any order. If the list comes from a query, store it in a step first.
     ///
     /// ```no_run
-    /// # use postrider::{HandlerError, Job, NewJob};
-    /// # async fn example(job: Job<i64>, tickets: Vec<NewJob>) -> Result<(), HandlerError> {
-    /// let files: Vec<String> = job.steps().map("tickets", tickets).await?.outputs().await??;
+    /// # use postrider::prelude::*;
+    /// # #[derive(serde::Serialize, serde::Deserialize, TypedJob)]
+    /// # #[job(kind = "ticket.print", output = String)]
+    /// # struct Ticket { seat: i32 }
+    /// # async fn example(steps: &Workflow) -> Result<(), postrider::HandlerError> {
+    /// let tickets = (1..=3).map(|seat| Ticket { seat });
+    /// let files = steps.map("tickets", tickets).await?.outputs().await??;
     /// # Ok(())
     /// # }
     /// ```
     ///
     /// # Errors
-    /// See [`Steps::call`].
-    pub async fn map<T>(
+    /// See [`Workflow::call`].
+    pub fn map<J: IntoJob>(
         &self,
         name: &str,
-        jobs: impl IntoIterator<Item = impl Into<JobRequest>>,
-    ) -> Result<Children<T>, HandlerError> {
-        self.await_children(name, new_children(jobs, false)).await
+        jobs: impl IntoIterator<Item = J>,
+    ) -> impl Future<Output = Result<ChildResults<OutputOf<J>>, JobError>> + Send {
+        self.await_typed(name, new_children(jobs.into_iter().map(J::into_request), false))
     }
 
-    /// Like [`Steps::map`], but the children go on if this job is cancelled.
+    /// Like [`Workflow::map`], but the children go on if this job is cancelled.
     ///
     /// # Errors
-    /// See [`Steps::call`].
-    pub async fn map_detached<T>(
+    /// See [`Workflow::call`].
+    pub fn map_detached<J: IntoJob>(
         &self,
         name: &str,
-        jobs: impl IntoIterator<Item = impl Into<JobRequest>>,
-    ) -> Result<Children<T>, HandlerError> {
-        self.await_children(name, new_children(jobs, true)).await
+        jobs: impl IntoIterator<Item = J>,
+    ) -> impl Future<Output = Result<ChildResults<OutputOf<J>>, JobError>> + Send {
+        self.await_typed(name, new_children(jobs.into_iter().map(J::into_request), true))
     }
 
-    async fn await_children<T>(
+    async fn await_typed<T>(
+        &self,
+        name: &str,
+        children: Result<NewChildren, Error>,
+    ) -> Result<ChildResults<T>, JobError> {
+        Ok(ChildResults(self.await_children(name, children).await?))
+    }
+
+    pub(super) async fn await_children<T>(
         &self,
         name: &str,
         children: Result<NewChildren, Error>,
@@ -112,21 +129,66 @@ impl Steps {
     }
 }
 
-fn new_children(
-    jobs: impl IntoIterator<Item = impl Into<JobRequest>>,
+pub(super) fn new_children(
+    jobs: impl Iterator<Item = Result<JobRequest, Error>>,
     is_detached: bool,
 ) -> Result<NewChildren, Error> {
     let mut children = NewChildren::default();
     children.is_detached = is_detached;
     for job in jobs {
-        children.push(job.into().into_json()?)?;
+        children.push(job?.into_json()?)?;
     }
     Ok(children)
 }
 
 /// The outputs and failures of a step's children, in order. They are read a page at a time.
+pub struct ChildResults<T>(Children<T>);
+
+impl<T: DeserializeOwned> ChildResults<T> {
+    /// The number of children.
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Whether the step had no children.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The number of children that were discarded or cancelled.
+    #[must_use]
+    pub fn failed(&self) -> usize {
+        self.0.failed()
+    }
+
+    /// Returns the output or the failure of the next child, and `None` after the last.
+    ///
+    /// # Errors
+    /// If the database cannot be read, or the output is not a `T`.
+    pub async fn next(&mut self) -> Result<Option<Result<T, StepFailed>>, JobError> {
+        Ok(self.0.next().await?)
+    }
+
+    /// Returns the remaining outputs, or the first failure among them.
+    ///
+    /// # Errors
+    /// See [`ChildResults::next`].
+    pub async fn outputs(self) -> Result<Result<Vec<T>, StepFailed>, JobError> {
+        Ok(self.0.outputs().await?)
+    }
+}
+
+impl<T> fmt::Debug for ChildResults<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// What [`Steps::map`](crate::Steps::map) returns: [`ChildResults`] with the older type of errors.
 pub struct Children<T> {
-    steps: Steps,
+    steps: Workflow,
     name: String,
     counts: ChildCounts,
     page: VecDeque<ChildResult>,
@@ -203,7 +265,7 @@ impl<T: DeserializeOwned> Children<T> {
         Ok(Ok(outputs))
     }
 
-    async fn only(mut self) -> Result<Result<T, StepFailed>, HandlerError> {
+    pub(super) async fn only(mut self) -> Result<Result<T, StepFailed>, HandlerError> {
         let result = self.next().await?;
         result.ok_or_else(|| StepHalt::retry(&self.name, "had no child when it first ran").into())
     }

@@ -11,17 +11,20 @@ use uuid::Uuid;
 
 use super::call::CallContext;
 use super::steps::Steps;
+use super::workflow::Workflow;
 use crate::{Error, FleetDatabase, JobLease, Transaction};
 
-/// An event as a subscription's handler receives it. Register the handler with
-/// [`EngineBuilder::subscribe`](crate::EngineBuilder::subscribe).
+/// An event with a payload of the type `E`, as a handler receives it. Register the handler with
+/// [`EngineBuilder::subscription`](crate::EngineBuilder::subscription).
 ///
 /// A delivery is a job, so it has attempts, steps and a log. Its handler can run more than once.
 /// For writes to the same database, call [`Delivery::complete`] in their transaction. For calls to
 /// another system, pass [`Delivery::idempotency_key`].
 #[derive(Debug, Clone)]
-pub struct Delivery {
-    /// The event. Read its payload with [`Event::data`].
+pub struct Delivery<E = ()> {
+    /// The event's payload. A `Delivery` without a type has none here; call [`Event::data`] then.
+    pub data: E,
+    /// The event, with its id, subject, tenant and headers.
     pub event: Event,
     /// The name of the subscription.
     pub subscription: Arc<str>,
@@ -39,7 +42,7 @@ pub struct Delivery {
     pub(super) index: usize,
 }
 
-impl Delivery {
+impl<E> Delivery<E> {
     /// Returns the id of the replay that this delivery belongs to. Pass it to
     /// [`crate::Received::replay_id`] to apply an event once more in each replay.
     #[must_use]
@@ -54,21 +57,27 @@ impl Delivery {
     /// only once however often an event is replayed, pass the event's id instead.
     #[must_use]
     pub fn idempotency_key(&self) -> Uuid {
-        self.steps.job_key
+        self.workflow().job_key
     }
 
     /// The database of the fleet that stores this delivery; `None` for the engine's own database.
     #[must_use]
     pub fn database(&self) -> Option<FleetDatabase> {
-        self.steps.checkpoints().store.listed()
+        self.workflow().checkpoints().store.listed()
     }
 
     /// Appends to the delivery's log; see [`crate::Job::log`]. A batch handler has no log.
     pub fn log(&self, value: impl serde::Serialize) {
-        self.steps.log(&value);
+        self.workflow().log(&value);
     }
 
     /// The named steps, sleeps and waits of this delivery.
+    #[must_use]
+    pub fn workflow(&self) -> &Workflow {
+        &self.steps.0
+    }
+
+    /// The older form of [`workflow`](Self::workflow).
     #[must_use]
     pub fn steps(&self) -> &Steps {
         &self.steps
@@ -78,7 +87,7 @@ impl Delivery {
     /// [`crate::Job::is_last_attempt`].
     #[must_use]
     pub fn is_last_attempt(&self) -> bool {
-        self.steps.checkpoints().tell_last_attempt(self.is_last_attempt)
+        self.workflow().checkpoints().tell_last_attempt(self.is_last_attempt)
     }
 
     /// Resolves when the attempt should end early, because the job was cancelled or the drain limit
@@ -139,10 +148,27 @@ impl Delivery {
         transaction: &mut T,
         output: Option<&RawValue>,
     ) -> Result<(), Error> {
-        self.steps.check_completion().await?;
+        self.workflow().check_completion().await?;
         self.context.save(|saved| saved.set_completing(self.index));
-        self.steps.recorder.complete(transaction, self.lease, output).await?;
+        self.workflow().recorder.complete(transaction, self.lease, output).await?;
         self.context.save(|saved| saved.set_completed(self.index));
         Ok(())
+    }
+
+    /// Replaces the payload.
+    pub(super) fn with<D>(self, data: D) -> Delivery<D> {
+        Delivery {
+            data,
+            event: self.event,
+            subscription: self.subscription,
+            attempt: self.attempt,
+            is_replay: self.is_replay,
+            lease: self.lease,
+            replay_id: self.replay_id,
+            is_last_attempt: self.is_last_attempt,
+            steps: self.steps,
+            context: self.context,
+            index: self.index,
+        }
     }
 }

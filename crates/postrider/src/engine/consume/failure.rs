@@ -18,6 +18,13 @@ pub struct FailedAttempt {
     pub error: String,
 }
 
+impl FailedAttempt {
+    pub(super) fn log(&self) {
+        let Self { subscription: kind, job_id: job, attempt, error } = self;
+        tracing::warn!(job, %kind, attempt, error, "an attempt has failed");
+    }
+}
+
 impl fmt::Display for FailedAttempt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { subscription, job_id, attempt, error } = self;

@@ -1,15 +1,29 @@
 //! The consumer that calls a function of the program, and the ways to register such a function.
 
-use std::future::Future;
+mod function;
+mod input;
+mod state;
+#[cfg(feature = "sqlx")]
+mod transaction;
+
+use std::future::{Future, ready};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use postrider_core::{BoxFuture, HandlerError, IntoOutcome};
+use postrider_core::{BoxFuture, HandlerError, IntoOutcome, Outcome};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use tokio_postgres::Transaction as PgTransaction;
 
+use self::function::output_of;
+pub use self::function::{AnyEvents, HandlerFn, HandlerResult, Parameters};
+use self::input::{Input, RawInput, Reader, misplaced};
+use self::state::{Need, States, Supply};
+#[cfg(feature = "sqlx")]
+pub use self::transaction::JobTransaction;
+use super::around::{AroundHooks, Facts};
 use super::batch::{Batch, complete_rest};
 use super::call::{CallContext, CallResult};
 use super::checkpoints::{Host, StepTerms};
@@ -22,18 +36,24 @@ use super::pipe::{OnDifference, PipedHandler};
 use super::step_calls::StepCalls;
 use super::steps::Steps;
 use super::transaction::{complete, in_transaction};
+use super::workflow::Workflow;
 use crate::engine::settle::AttemptEnd;
 use crate::store::{JobPayload, Store};
 use crate::{JobLease, Recorder};
 
-/// The input of a handler.
-enum HandlerInput {
-    /// An event for a subscription.
-    Delivery(Delivery),
-    /// A job that an application enqueued.
-    Job(Job<Box<RawValue>>),
-    /// The events for a batch handler.
-    Batch(Batch),
+/// What the application gives all handlers of an engine.
+#[derive(Clone, Default)]
+pub(crate) struct Surroundings {
+    pub(crate) states: States,
+    pub(crate) hooks: AroundHooks,
+}
+
+/// One call of a handler's function.
+struct Call {
+    input: RawInput,
+    surroundings: Arc<Surroundings>,
+    context: Arc<CallContext>,
+    timeout: Duration,
 }
 
 /// A handler's function, with what it needs of the engine.
@@ -46,6 +66,7 @@ struct FunctionConsumer {
     terms: StepTerms,
     overlaps: Overlaps,
     recorder: Arc<Recorder>,
+    surroundings: Arc<Surroundings>,
 }
 
 impl Consumer for FunctionConsumer {
@@ -71,21 +92,22 @@ impl Consumer for FunctionConsumer {
             }
 
             let calls = StepCalls::new(checkpoints);
+            let hooks = &self.surroundings.hooks;
+            let facts = (!hooks.is_empty()).then(|| Facts::of(first));
             let Some(input) = self.input_of_call(jobs, &context, &calls) else {
                 return CallResult::default();
             };
 
-            let end = match &self.function {
-                Function::Plain(function) => logging_to(checkpoints, function(input)).await,
-                Function::InTransaction(function) => {
-                    let work = async |transaction: &PgTransaction<'_>| {
-                        let output = logging_to(checkpoints, function(input, transaction)).await?;
-                        calls.check_completion(true).await?;
-                        Ok(output)
-                    };
-                    let call = self.in_transaction(work, &leases, timeout, &context);
-                    // Boxed, so that other handlers do not allocate room for a transaction.
-                    AttemptEnd::of(Box::pin(call).await)
+            let surroundings = Arc::clone(&self.surroundings);
+            let call = Call { input, surroundings, context: Arc::clone(&context), timeout };
+            let work = Arc::clone(&self).call(call, leases, Arc::clone(&calls));
+            let end = match facts {
+                None => logging_to(checkpoints, work).await,
+                Some(facts) => {
+                    // A hook must not take a suspension for the handler's error.
+                    let run = Arc::clone(checkpoints);
+                    let work = Box::pin(work.map(move |end| run.overrule(end)));
+                    logging_to(checkpoints, hooks.wrap(facts, work)).await
                 }
             };
 
@@ -119,18 +141,35 @@ impl Consumer for FunctionConsumer {
 
 impl FunctionConsumer {
     fn read(&self, job: &JobInput) -> Result<(), HandlerError> {
-        match (self.reader, &job.payload) {
-            (Some(reader), JobPayload::Enqueued(enqueued)) => {
-                reader(&job.subscription, &enqueued.arguments)
-            }
-            _ => Err(misplaced("enqueued job")),
-        }
+        let reader = self.reader.ok_or_else(|| misplaced("a payload with a type"))?;
+        reader(&job.subscription, &job.payload)
+    }
+
+    async fn call(
+        self: Arc<Self>,
+        call: Call,
+        leases: Vec<JobLease>,
+        calls: Arc<StepCalls>,
+    ) -> AttemptEnd {
+        let function = match &self.function {
+            Function::Plain(function) => return function(call).await,
+            Function::InTransaction(function) => function,
+        };
+
+        let Call { input, context, timeout, .. } = call;
+        let work = async |transaction: &PgTransaction<'_>| {
+            let output = function(input, transaction).await?;
+            calls.check_completion(true).await?;
+            Ok(output)
+        };
+        // Boxed, so that other handlers do not allocate room for a transaction.
+        AttemptEnd::of(Box::pin(self.in_transaction(work, &leases, timeout, &context)).await)
     }
 
     /// Calls `function` in a transaction of the engine, which then completes the jobs and commits.
     async fn in_transaction(
         &self,
-        function: impl AsyncFnOnce(&PgTransaction<'_>) -> InTransactionEnd,
+        function: impl AsyncFnOnce(&PgTransaction<'_>) -> HandlerOutput,
         leases: &[JobLease],
         timeout: Duration,
         context: &CallContext,
@@ -159,14 +198,14 @@ impl FunctionConsumer {
         jobs: Vec<JobInput>,
         context: &Arc<CallContext>,
         calls: &Arc<StepCalls>,
-    ) -> Option<HandlerInput> {
+    ) -> Option<RawInput> {
         let runs = jobs.iter().filter(|_| self.takes_batches).map(|job| job.run).collect();
         let mut inputs = jobs.into_iter().enumerate().map(|(index, job)| {
-            let steps = Steps {
+            let steps = Steps(Workflow {
                 calls: Arc::clone(calls),
                 recorder: Arc::clone(&self.recorder),
                 job_key: job.idempotency_key(),
-            };
+            });
             input_of_job(job, index, Arc::clone(context), steps)
         });
         if !self.takes_batches {
@@ -174,10 +213,10 @@ impl FunctionConsumer {
         }
 
         let deliveries = inputs.map(|input| match input {
-            HandlerInput::Delivery(delivery) => Some(delivery),
+            RawInput::Delivery(delivery) => Some(delivery),
             _ => None,
         });
-        Some(HandlerInput::Batch(Batch {
+        Some(RawInput::Batch(Batch {
             deliveries: deliveries.collect::<Option<_>>()?,
             runs,
             recorder: Arc::clone(&self.recorder),
@@ -187,14 +226,10 @@ impl FunctionConsumer {
 }
 
 /// Converts the job at `index` of a call to its public type.
-fn input_of_job(
-    job: JobInput,
-    index: usize,
-    context: Arc<CallContext>,
-    steps: Steps,
-) -> HandlerInput {
+fn input_of_job(job: JobInput, index: usize, context: Arc<CallContext>, steps: Steps) -> RawInput {
     match job.payload {
-        JobPayload::Event(event) => HandlerInput::Delivery(Delivery {
+        JobPayload::Event(event) => RawInput::Delivery(Delivery {
+            data: (),
             event,
             subscription: job.subscription,
             attempt: job.attempt,
@@ -206,7 +241,7 @@ fn input_of_job(
             context,
             index,
         }),
-        JobPayload::Enqueued(enqueued) => HandlerInput::Job(Job {
+        JobPayload::Enqueued(enqueued) => RawInput::Job(Job {
             arguments: enqueued.arguments,
             kind: job.subscription,
             tenant: enqueued.tenant,
@@ -235,10 +270,9 @@ pub(crate) struct Handler {
     pub(crate) completes_in_transaction: bool,
     /// See [`Consumer::sends`].
     sends: bool,
+    /// What the function's further parameters need.
+    pub(crate) needs: Vec<Need>,
 }
-
-/// Tries to deserialize the arguments of a job of the named kind.
-type Reader = fn(&str, &RawValue) -> Result<(), HandlerError>;
 
 /// How a handler's steps are judged.
 #[derive(Clone, Copy)]
@@ -262,49 +296,37 @@ enum HandlerCode {
 #[derive(Clone)]
 enum Function {
     /// Returns an outcome.
-    Plain(Arc<dyn Fn(HandlerInput) -> BoxFuture<'static, AttemptEnd> + Send + Sync>),
+    Plain(Arc<dyn Fn(Call) -> BoxFuture<'static, AttemptEnd> + Send + Sync>),
     /// Works in a transaction of the engine, which settles the job and commits.
     InTransaction(Arc<TransactionHandler>),
 }
 
-/// The result of a transactional handler: an optional output, or an error.
-pub(crate) type InTransactionEnd = Result<Option<Box<RawValue>>, HandlerError>;
+/// The output of a handler, if it has one, or its error.
+pub(crate) type HandlerOutput = Result<Option<Box<RawValue>>, HandlerError>;
+
+/// A function with parameters, without its types.
+type TypedWork = dyn Fn(RawInput, Supply<'_>) -> BoxFuture<'static, HandlerOutput> + Send + Sync;
 
 /// The function of a handler that works in a transaction of the engine.
-type TransactionHandler = dyn Send
-    + Sync
-    + for<'a> Fn(HandlerInput, &'a PgTransaction<'a>) -> BoxFuture<'a, InTransactionEnd>;
-
-/// The permanent error for a delivery passed to a job handler, or the reverse.
-fn misplaced(what: &str) -> HandlerError {
-    HandlerError::permanent(format!("wrong type of job for this handler; expected: {what}"))
-}
+type TransactionHandler =
+    dyn Send + Sync + for<'a> Fn(RawInput, &'a PgTransaction<'a>) -> BoxFuture<'a, HandlerOutput>;
 
 impl Handler {
-    fn of_function(function: Function) -> Self {
-        let completes_in_transaction = matches!(function, Function::InTransaction(_));
+    fn of_function<I: Input>(function: Function) -> Self {
         Self {
+            completes_in_transaction: matches!(function, Function::InTransaction(_)),
             code: HandlerCode::Function(function),
-            reader: None,
-            takes_batches: false,
-            completes_in_transaction,
+            reader: I::READER,
+            takes_batches: I::IS_BATCH,
             sends: false,
+            needs: Vec::new(),
         }
-    }
-
-    fn of_job_function<A: DeserializeOwned>(function: Function) -> Self {
-        let reader: Reader = |kind, json| arguments_of::<A>(kind, json).map(drop);
-        Self { reader: Some(reader), ..Self::of_function(function) }
     }
 
     /// Marks a handler of the engine's own whose work is to send a message.
     #[cfg(feature = "webhook")]
     pub(super) fn sending(self) -> Self {
         Self { sends: true, ..self }
-    }
-
-    fn of_batch_function(function: Function) -> Self {
-        Self { takes_batches: true, ..Self::of_function(function) }
     }
 
     /// Wraps a handler of a worker in another process.
@@ -314,94 +336,66 @@ impl Handler {
             completes_in_transaction: false,
             sends: false,
             reader: None,
+            needs: Vec::new(),
             code: HandlerCode::Piped(handler),
         }
     }
 
-    /// Wraps an async function.
-    pub(crate) fn plain<F, Fut>(function: F) -> Self
+    /// Wraps a function that takes its state as parameters, and returns its output.
+    pub(crate) fn typed<I, H, P, O, F>(handler: H) -> Self
     where
-        F: Fn(Delivery) -> Fut + Send + Sync + 'static,
+        I: Input + Send + 'static,
+        H: HandlerFn<I, P, Future: Send + 'static> + Clone + Send + Sync + 'static,
+        <H::Future as Future>::Output: HandlerResult<O, F>,
+        P: Parameters,
+        O: Serialize + DeserializeOwned,
+    {
+        let work = move |input, mut supply: Supply<'_>| -> BoxFuture<'static, HandlerOutput> {
+            // The start has checked that every parameter is there.
+            let parameters = P::take(&mut supply).ok_or("the handler lacks its state");
+            match I::read(input).and_then(|input| Ok((input, parameters?))) {
+                Ok((input, parameters)) => {
+                    let returned = handler.clone().call(input, parameters);
+                    Box::pin(returned.map(|returned| output_of(&returned.into_result()?)))
+                }
+                Err(error) => Box::pin(ready(Err(error))),
+            }
+        };
+
+        let needs = P::needs();
+        let in_transaction = needs.iter().any(|need| need.is_transaction);
+        let work: Arc<TypedWork> = Arc::new(work);
+        let function = Function::Plain(Arc::new(move |call| {
+            Box::pin(call.run(Arc::clone(&work), in_transaction).map(AttemptEnd::of))
+        }));
+        Self { needs, completes_in_transaction: in_transaction, ..Self::of_function::<I>(function) }
+    }
+
+    /// Wraps a function that returns an outcome.
+    pub(crate) fn plain<I: Input, F, Fut>(function: F) -> Self
+    where
+        F: Fn(I) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        Self::of_function(Function::Plain(Arc::new(move |input| match input {
-            HandlerInput::Delivery(delivery) => boxed(function(delivery)),
-            _ => boxed(async { Err::<(), _>(misplaced("delivery")) }),
+        Self::of_function::<I>(Function::Plain(Arc::new(move |call| match I::read(call.input) {
+            // An `async` block around the future would store it twice.
+            Ok(input) => Box::pin(function(input).map(AttemptEnd::of)),
+            Err(error) => Box::pin(ready(AttemptEnd::of(Err::<(), _>(error)))),
         })))
     }
 
     /// Wraps a function that works in a transaction of the engine.
-    pub(crate) fn in_transaction<F>(function: F) -> Self
+    pub(crate) fn in_transaction<I: Input, F>(function: F) -> Self
     where
-        F: for<'a> Fn(Delivery, &'a PgTransaction<'a>) -> BoxFuture<'a, InTransactionEnd>
+        F: for<'a> Fn(I, &'a PgTransaction<'a>) -> BoxFuture<'a, HandlerOutput>
             + Send
             + Sync
             + 'static,
     {
-        Self::of_function(Function::InTransaction(Arc::new(
-            move |input, transaction| match input {
-                HandlerInput::Delivery(delivery) => function(delivery, transaction),
-                _ => Box::pin(async { Err(misplaced("delivery")) }),
-            },
-        )))
-    }
-
-    /// Wraps an async function over batches.
-    pub(crate) fn batch<F, Fut>(function: F) -> Self
-    where
-        F: Fn(Batch) -> Fut + Send + Sync + 'static,
-        Fut: Future<Output: IntoOutcome> + Send + 'static,
-    {
-        Self::of_batch_function(Function::Plain(Arc::new(move |input| match input {
-            HandlerInput::Batch(batch) => boxed(function(batch)),
-            _ => boxed(async { Err::<(), _>(misplaced("batch")) }),
-        })))
-    }
-
-    /// Wraps a function over batches that works in a transaction of the engine.
-    pub(crate) fn batch_in_transaction<F>(function: F) -> Self
-    where
-        F: for<'a> Fn(Batch, &'a PgTransaction<'a>) -> BoxFuture<'a, Result<(), HandlerError>>
-            + Send
-            + Sync
-            + 'static,
-    {
-        Self::of_batch_function(Function::InTransaction(Arc::new(move |input, transaction| {
-            match input {
-                HandlerInput::Batch(batch) => {
-                    Box::pin(function(batch, transaction).map(|end| end.map(|()| None)))
-                }
-                _ => Box::pin(async { Err(misplaced("batch")) }),
-            }
-        })))
-    }
-
-    /// Wraps an async function over typed jobs.
-    pub(crate) fn job<A, F, Fut>(function: F) -> Self
-    where
-        A: DeserializeOwned,
-        F: Fn(Job<A>) -> Fut + Send + Sync + 'static,
-        Fut: Future<Output: IntoOutcome> + Send + 'static,
-    {
-        Self::of_job_function::<A>(Function::Plain(Arc::new(move |input| match typed(input) {
-            Ok(job) => boxed(function(job)),
-            Err(error) => boxed(async { Err::<(), _>(error) }),
-        })))
-    }
-
-    /// Wraps a function over typed jobs that works in a transaction of the engine.
-    pub(crate) fn job_in_transaction<A, F>(function: F) -> Self
-    where
-        A: DeserializeOwned,
-        F: for<'a> Fn(Job<A>, &'a PgTransaction<'a>) -> BoxFuture<'a, InTransactionEnd>
-            + Send
-            + Sync
-            + 'static,
-    {
-        Self::of_job_function::<A>(Function::InTransaction(Arc::new(move |input, transaction| {
-            match typed(input) {
-                Ok(job) => function(job, transaction),
-                Err(error) => Box::pin(async { Err(error) }),
+        Self::of_function::<I>(Function::InTransaction(Arc::new(move |input, transaction| {
+            match I::read(input) {
+                Ok(input) => function(input, transaction),
+                Err(error) => Box::pin(ready(Err(error))),
             }
         })))
     }
@@ -421,10 +415,12 @@ impl Handler {
         store: &Store,
         recorder: &Arc<Recorder>,
         mode: HandlerMode,
+        surroundings: &Surroundings,
     ) -> Arc<dyn Consumer> {
         let HandlerMode { version, is_strict, continues_after_rollback, is_rehearsal } = mode;
-        let Self { code, reader, takes_batches, completes_in_transaction, sends } = self;
+        let Self { code, reader, takes_batches, completes_in_transaction, sends, needs } = self;
         let host = match &code {
+            _ if needs.iter().any(|need| need.is_transaction) => Host::EngineTransaction,
             HandlerCode::Function(Function::Plain(_)) => Host::Engine,
             HandlerCode::Function(Function::InTransaction(_)) => Host::EngineTransaction,
             HandlerCode::Piped(handler) if handler.answers_probes => Host::Worker,
@@ -459,28 +455,34 @@ impl Handler {
                 terms,
                 overlaps: Overlaps::default(),
                 recorder: Arc::clone(recorder),
+                // The application's hooks are not for the engine's own handlers.
+                surroundings: if sends { Arc::default() } else { Arc::new(surroundings.clone()) },
             }),
             HandlerCode::Piped(handler) => handler.consumer(terms, completes_in_transaction),
         }
     }
 }
 
-/// Boxes a handler's future. An `async` block around it would store it twice.
-fn boxed(
-    future: impl Future<Output: IntoOutcome> + Send + 'static,
-) -> BoxFuture<'static, AttemptEnd> {
-    Box::pin(future.map(AttemptEnd::of))
-}
+impl Call {
+    /// Runs a function with parameters, perhaps in a transaction of the application's pool.
+    #[cfg_attr(not(feature = "sqlx"), expect(unused_variables, reason = "only sqlx lends one"))]
+    async fn run(
+        self,
+        work: Arc<TypedWork>,
+        in_transaction: bool,
+    ) -> Result<Outcome, HandlerError> {
+        let Self { input, surroundings, context, timeout } = self;
 
-fn typed<A: DeserializeOwned>(input: HandlerInput) -> Result<Job<A>, HandlerError> {
-    let HandlerInput::Job(job) = input else { return Err(misplaced("enqueued job")) };
-    let arguments = arguments_of(&job.kind, &job.arguments)?;
-    Ok(job.with(arguments))
-}
-
-/// Deserializes a job's arguments. A mismatch is retryable, because during a deployment another
-/// process may understand them.
-fn arguments_of<A: DeserializeOwned>(kind: &str, json: &RawValue) -> Result<A, HandlerError> {
-    serde_json::from_str(json.get())
-        .map_err(|error| HandlerError::retry(format!("invalid arguments for `{kind}`: {error}")))
+        #[cfg(feature = "sqlx")]
+        if let Some(lender) = surroundings.states.lender.as_ref().filter(|_| in_transaction) {
+            let work = |input, transaction| {
+                let mut supply = Supply::of(&surroundings.states);
+                supply.transaction = Some(transaction);
+                work(input, supply)
+            };
+            Box::pin(lender.complete_in(input, &context, timeout, work)).await?;
+            return Ok(Outcome::Done(None));
+        }
+        work(input, Supply::of(&surroundings.states)).await.map(Outcome::Done)
+    }
 }

@@ -12,14 +12,15 @@ use uuid::Uuid;
 
 use super::call::CallContext;
 use super::steps::Steps;
+use super::workflow::Workflow;
 use crate::{Error, FleetDatabase, Headers, JobLease, Transaction};
 
 /// A job as its handler receives it, with arguments of the type `A`. Register the handler with
-/// [`EngineBuilder::handle`](crate::EngineBuilder::handle).
+/// [`EngineBuilder::job`](crate::EngineBuilder::job).
 ///
 /// A handler can run more than once for one job. For writes to the job's database, call
 /// [`Job::complete`] in their transaction. For calls to another system, pass
-/// [`Job::idempotency_key`]. For work that takes long or waits, use [`Job::steps`].
+/// [`Job::idempotency_key`]. For work that takes long or waits, use [`Job::workflow`].
 #[derive(Debug, Clone)]
 pub struct Job<A> {
     /// The arguments with which the job was enqueued.
@@ -64,7 +65,7 @@ impl<A> Job<A> {
     /// 10,000 entries and four times `data_bytes_max`, so 1 MiB by default. One entry may have a
     /// quarter of that.
     pub fn log(&self, value: impl Serialize) {
-        self.steps.log(&value);
+        self.workflow().log(&value);
     }
 
     /// The headers given when the job was enqueued; see [`crate::JobRequest::header`].
@@ -77,19 +78,25 @@ impl<A> Job<A> {
     /// every attempt and after a tenant's move, and no job of any database shares it.
     ///
     /// If the handler makes several such calls, give each [a key of its
-    /// own](Steps::idempotency_key). A debounced job gets a new key with its new arguments.
+    /// own](Workflow::idempotency_key). A debounced job gets a new key with its new arguments.
     #[must_use]
     pub fn idempotency_key(&self) -> Uuid {
-        self.steps.job_key
+        self.workflow().job_key
     }
 
     /// The database of the fleet that stores this job; `None` for the engine's own database.
     #[must_use]
     pub fn database(&self) -> Option<FleetDatabase> {
-        self.steps.checkpoints().store.listed()
+        self.workflow().checkpoints().store.listed()
     }
 
     /// The named steps, sleeps and waits of this job.
+    #[must_use]
+    pub fn workflow(&self) -> &Workflow {
+        &self.steps.0
+    }
+
+    /// The older form of [`workflow`](Self::workflow).
     #[must_use]
     pub fn steps(&self) -> &Steps {
         &self.steps
@@ -102,7 +109,7 @@ impl<A> Job<A> {
     /// true, it does not, because the handler may already have undone its work.
     #[must_use]
     pub fn is_last_attempt(&self) -> bool {
-        self.steps.checkpoints().tell_last_attempt(self.is_last_attempt)
+        self.workflow().checkpoints().tell_last_attempt(self.is_last_attempt)
     }
 
     /// Resolves when the attempt should end early; see [`crate::Delivery::stop_requested`].
@@ -158,9 +165,9 @@ impl<A> Job<A> {
     where
         A: Sync,
     {
-        self.steps.check_completion().await?;
+        self.workflow().check_completion().await?;
         self.context.save(|saved| saved.set_completing(0));
-        self.steps.recorder.complete(transaction, self.lease, output).await?;
+        self.workflow().recorder.complete(transaction, self.lease, output).await?;
         self.context.save(|saved| saved.set_completed(0));
         Ok(())
     }

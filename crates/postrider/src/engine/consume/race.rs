@@ -4,18 +4,18 @@ use std::fmt;
 use std::future::{Future, IntoFuture};
 use std::pin::{Pin, pin};
 
-use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use postrider_core::HandlerError;
+use futures_util::{StreamExt as _, TryFutureExt as _};
+use postrider_core::{HandlerError, JobError};
 use serde_json::value::RawValue;
 
 use super::checkpoints::{Branch, RaceResult, Request, StepHalt, Work};
-use super::steps::Steps;
+use super::workflow::Workflow;
 
 /// The alias is private, so that the documentation spells it out.
 type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, HandlerError>> + Send + 'a>>;
 
-impl Steps {
+impl Workflow {
     /// Begins to describe a race. When it is awaited, its branches run side by side until one ends.
     /// That one's name is stored, and later runs await only that branch. The others are dropped:
     /// their waits end, and their children are cancelled.
@@ -28,30 +28,57 @@ impl Steps {
     ///
     /// ```no_run
     /// # use std::time::Duration;
-    /// # use postrider::{HandlerError, Job, NewJob};
-    /// # async fn example(job: Job<i64>, quote: NewJob) -> Result<(), HandlerError> {
-    /// let steps = job.steps();
-    /// let price = steps
-    ///     .race("price")
-    ///     .branch("quoted", async { Ok(steps.call("quote", quote).await??) })
-    ///     .branch("listed", async {
-    ///         steps.sleep("patience", Duration::from_secs(60)).await?;
-    ///         Ok(100)
-    ///     })
-    ///     .await?;
+    /// # use postrider::{HandlerError, prelude::*};
+    /// # #[derive(serde::Serialize, serde::Deserialize, TypedJob)]
+    /// # #[job(kind = "carrier.quote", output = u32)]
+    /// # struct Quote {}
+    /// # async fn example(steps: &Workflow, quote: Quote) -> Result<(), HandlerError> {
+    /// let quoted = async { Ok::<_, HandlerError>(steps.call("quote", quote).await??) };
+    /// let listed = async { steps.sleep("patience", Duration::from_secs(60)).await.map(|()| 100) };
+    /// let price = steps.race("price").branch("quoted", quoted).branch("listed", listed).await?;
     /// println!("{} costs {}", price.branch, price.value);
     /// # Ok(())
     /// # }
     /// ```
-    pub fn race<'a, T>(&'a self, name: &'a str) -> Race<'a, T> {
-        Race { steps: self, name, branches: Vec::new() }
+    pub fn race<'a, T>(&'a self, name: &'a str) -> Branches<'a, T> {
+        Branches(Race::new(self, name))
     }
 }
 
-/// The branches of [`Steps::race`].
+/// The branches of [`Workflow::race`].
+#[must_use = "a race does nothing until it is awaited"]
+pub struct Branches<'a, T>(Race<'a, T>);
+
+impl<'a, T: 'a> Branches<'a, T> {
+    /// Adds one of up to 100 branches. It may use steps, sleeps, waits, children and races.
+    pub fn branch<E: Into<HandlerError> + 'a>(
+        self,
+        name: impl Into<String>,
+        work: impl Future<Output = Result<T, E>> + Send + 'a,
+    ) -> Self {
+        Self(self.0.branch(name, work.err_into()))
+    }
+}
+
+impl<'a, T: Send + 'a> IntoFuture for Branches<'a, T> {
+    type Output = Result<Winner<T>, JobError>;
+    type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
+
+    fn into_future(self) -> Self::IntoFuture {
+        Box::pin(self.0.run().err_into())
+    }
+}
+
+impl<T> fmt::Debug for Branches<'_, T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// What [`Steps::race`](crate::Steps::race) returns: [`Branches`] with the older type of errors.
 #[must_use = "a race does nothing until it is awaited"]
 pub struct Race<'a, T> {
-    steps: &'a Steps,
+    steps: &'a Workflow,
     name: &'a str,
     branches: Vec<(String, BoxFuture<'a, T>)>,
 }
@@ -60,13 +87,17 @@ pub struct Race<'a, T> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Winner<T> {
-    /// The name that [`Race::branch`] gave it.
+    /// The name that [`Branches::branch`] gave it.
     pub branch: String,
     /// What it has returned.
     pub value: T,
 }
 
 impl<'a, T> Race<'a, T> {
+    pub(super) fn new(steps: &'a Workflow, name: &'a str) -> Self {
+        Self { steps, name, branches: Vec::new() }
+    }
+
     /// Adds one of up to 100 branches. It may use steps, sleeps, waits, children and races.
     pub fn branch(
         mut self,

@@ -222,7 +222,7 @@ impl Line {
 /// A step, sleep, wait or race. To drop it before its end is to leave it.
 pub(super) struct OpenCall<'a> {
     calls: &'a StepCalls,
-    name: &'a str,
+    pub(super) name: &'a str,
     number: u64,
     /// Whether the judge may take it for open.
     is_open: bool,
@@ -242,11 +242,12 @@ impl OpenCall<'_> {
 
     /// Awaits the work of a step or a check.
     pub(super) async fn work<F: Future>(&self, mut work: Pin<&mut F>) -> F::Output {
-        let mut running = RunningWork { call: self, is_polled: false };
+        let mut running = RunningWork { call: self, is_polled: false, has_ended: false };
         let work = poll_fn(|context| {
             running.is_polled = true;
             let polled = work.as_mut().poll(context);
             running.is_polled = false;
+            running.has_ended = polled.is_ready();
             polled
         });
 
@@ -277,7 +278,7 @@ impl OpenCall<'_> {
         error: HandlerError,
         has_attempts: bool,
     ) -> Result<StepResult, HandlerError> {
-        self.has_failed = !error.is_suspension();
+        self.has_failed = !error.is_suspension() && !error.is_snooze();
         if self.has_failed && self.calls.has_handler_returned.load(Ordering::Acquire) {
             let words = "has a step that failed after its handler had returned";
             let words = self.calls.checkpoints.about_job(words);
@@ -335,11 +336,12 @@ impl Drop for OpenCall<'_> {
     }
 }
 
-/// Stops a step's timer when its work ends or is dropped, and notices its panic.
+/// Stops a step's timer when its work ends, and notices if that panics or is dropped.
 struct RunningWork<'a> {
     call: &'a OpenCall<'a>,
     /// Stays true if a poll panics.
     is_polled: bool,
+    has_ended: bool,
 }
 
 impl Drop for RunningWork<'_> {
@@ -348,6 +350,8 @@ impl Drop for RunningWork<'_> {
         open.stop_timer(self.call.name);
         if self.is_polled {
             open.note_panic(self.call.name);
+        } else if !self.has_ended {
+            self.call.calls.line().tell(Request::Abandon { name: self.call.name.to_owned() });
         }
     }
 }

@@ -35,7 +35,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::{Duration, Instant};
 
-use postrider_core::{Outcome, Payload};
+use postrider_core::{BoxFuture, Outcome, Payload};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, watch};
 use tracing::{Instrument as _, Span};
 
@@ -52,6 +52,7 @@ use super::timeout::Timeout;
 use super::trace;
 use super::undeclared::UndeclaredTransactions;
 use crate::engine::claim::{CRASHES_TO_ISOLATE, Isolation, Occupant, PERMIT_WAIT, ReservedSlots};
+use crate::engine::lease::watchdog;
 use crate::engine::lease::{Phase, SessionStatus, Status};
 use crate::engine::settle::{
     AttemptEnd, AttemptResult, JobResources, SlotAction, neighbours_report,
@@ -79,6 +80,8 @@ pub(crate) struct SupervisorContext {
     pub(crate) isolation: Option<Arc<Isolation>>,
     /// The application's functions that hear of failures. Empty unless the consumer runs its code.
     pub(crate) failure_hooks: FailureHooks,
+    /// The consumer's queue, if it runs the application's code in this process.
+    pub(crate) handler_queue: Option<Arc<str>>,
 }
 
 /// A job from [`Supervisor::accept`] to [`Supervisor::send_to_settler`].
@@ -353,15 +356,14 @@ impl Supervisor {
         let is_enqueued = matches!(inputs[0].payload, JobPayload::Enqueued(_));
         let context = CallContext::new(Some(self.session.status.clone()));
         let timeout = Timeout::new(jobs[0].result.terms.policy.timeout);
-        let work = Arc::clone(&self.consumer).consume(inputs, Arc::clone(&context));
+        let work = self.consume(inputs, &context, &span);
         let work = lease_guard::guard(work, Arc::clone(&context), is_guarded_throughout);
         #[cfg(feature = "opentelemetry")]
         let work = handler_span.around(work);
         let mut task = CallTask::spawn(timeout.measure(work).instrument(span));
 
-        // The job's timeout pauses while a step runs under its own.
         let steps = &context.open_steps;
-        let is_paused = || steps.has_timer();
+        let is_paused = || context.is_timeout_paused();
         let renewals = || context.steps.get().map_or(0, |steps| steps.timeout_renewals());
 
         // After a freeze, a timeout can fire before the heartbeat announces the lease's end.
@@ -403,8 +405,33 @@ impl Supervisor {
         #[cfg(feature = "opentelemetry")]
         handler_span.end(!failures.is_empty());
         for failure in &failures {
+            if self.session.handler_queue.is_some() {
+                failure.log();
+            }
             self.session.failure_hooks.call(failure);
         }
+    }
+
+    /// Returns the consumer's call. That of a Rust handler has a span, and is watched for blocking.
+    fn consume(
+        &self,
+        inputs: Vec<JobInput>,
+        context: &Arc<CallContext>,
+        attempt_span: &Span,
+    ) -> BoxFuture<'static, CallResult> {
+        let consumer = Arc::clone(&self.consumer);
+        let Some(queue) = &self.session.handler_queue else {
+            return consumer.consume(inputs, Arc::clone(context));
+        };
+
+        let kind = Arc::clone(&self.name);
+        let id = inputs[0].lease.job_id;
+        let attempt = inputs[0].attempt;
+        let timeout = inputs[0].policy.timeout;
+        let span = attempt_span.in_scope(|| tracing::info_span!("job", id, %kind, %queue, attempt));
+
+        let work = consumer.consume(inputs, Arc::clone(context));
+        Box::pin(watchdog::watch(kind, id, timeout, work).instrument(span))
     }
 
     async fn report_dropped_output(

@@ -23,7 +23,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::connectivity::Connectivity;
-use super::status::{SessionStatus, Status};
+use super::status::{Phase, SessionStatus, Status};
 use crate::Error;
 use crate::engine::loops::Loop;
 use crate::engine::signals::{Part, Signals};
@@ -61,7 +61,7 @@ impl Heartbeat {
     }
 
     /// Renews until the database says that the session has ended.
-    pub(crate) async fn run(self) {
+    pub(crate) async fn run(self: Arc<Self>) {
         let lease = self.connectivity.lease();
         // The session gets three renewals within a lease, so that two may fail.
         let every = lease / 3;
@@ -95,6 +95,10 @@ impl Heartbeat {
                     continue;
                 }
                 () = tokio::time::sleep_until(renewed_at + lease), if !is_expiry_announced => {
+                    renewed_at = self.renewed_at();
+                    if renewed_at.elapsed() < lease {
+                        continue;
+                    }
                     tracing::warn!("the lease expired; stopping jobs in lanes and limited queues");
                     self.status.announce_expiry();
                     is_expiry_announced = true;
@@ -102,6 +106,7 @@ impl Heartbeat {
                 }
             };
 
+            renewed_at = self.renewed_at();
             match answer {
                 Ok(Some(renewed)) => {
                     renewed_at = renewed_at.max(sent_at);
@@ -125,6 +130,34 @@ impl Heartbeat {
                     next = next.min(Instant::now() + AGAIN.min(every));
                 }
             }
+        }
+    }
+
+    /// Returns when the last successful renewal was sent, which may have been the watchdog's.
+    fn renewed_at(&self) -> Instant {
+        self.status.read(Status::expires_at) - self.connectivity.lease()
+    }
+
+    /// Whether a renewal is overdue, although the session goes on.
+    pub(super) fn is_late(&self) -> bool {
+        let is_overdue = self.renewed_at().elapsed() > self.connectivity.lease() * 2 / 5;
+        is_overdue && self.status.read(|status| status.phase != Phase::Lost)
+    }
+
+    /// Renews once for a heartbeat whose runtime is blocked. That runtime drives the pool's
+    /// connections, so this opens its own.
+    pub(super) async fn stand_in(&self) {
+        let lease = self.connectivity.lease();
+        let renewing = async {
+            let client = self.store.database().connect().await?;
+            let sent_at = Instant::now();
+            let renewed = self.store.renew_session_on(&client, self.session, lease).await?;
+            Ok::<_, Error>(renewed.map(|renewed| self.renewed(renewed, sent_at + lease)))
+        };
+
+        if !matches!(tokio::time::timeout(lease, renewing).await, Ok(Ok(Some(())))) {
+            // The heartbeat will find the reason and report it, once it runs again.
+            tokio::time::sleep(AGAIN.min(lease / 10)).await;
         }
     }
 

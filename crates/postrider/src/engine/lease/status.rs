@@ -42,6 +42,10 @@ impl Status {
         Instant::now() >= self.expires_at
     }
 
+    pub(super) fn expires_at(&self) -> Instant {
+        self.expires_at
+    }
+
     /// Whether other processes may have taken the session's jobs.
     pub(crate) fn has_lease_ended(&self) -> bool {
         self.phase == Phase::Lost || self.is_expired()
@@ -91,7 +95,7 @@ impl SessionStatus {
     pub(super) fn renew(&self, expires_at: Instant, cancelled: Vec<i64>) {
         self.0.send_if_modified(|status| {
             let has_news = status.is_expired() || !cancelled.is_empty();
-            status.expires_at = expires_at;
+            status.expires_at = status.expires_at.max(expires_at);
             status.renewals += 1;
             status.cancelled = cancelled.into_iter().collect();
             has_news

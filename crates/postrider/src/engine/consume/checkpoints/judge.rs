@@ -1,6 +1,7 @@
 //! Answers the requests of one run. It sends one statement at a time, so that a job takes one
 //! connection however many calls it has open.
 
+mod abandoned;
 mod compare;
 mod oversights;
 mod rehearse;
@@ -50,6 +51,8 @@ struct Judge<'a, C> {
     unhandled: Vec<String>,
     /// The plain step whose error the handler has got since it last began one.
     failed_plain: Option<String>,
+    /// The steps whose work the handler has dropped since it last began one.
+    abandoned: Vec<String>,
     /// No fewer than the steps that the job has, once they are loaded.
     steps_at_most: Option<usize>,
     /// The renames and drops that have come before the steps were loaded.
@@ -71,6 +74,7 @@ pub(in super::super) async fn serve(run: &Checkpoints, caller: &mut impl Caller)
         cancellation: Cancellation::default(),
         unhandled: Vec::new(),
         failed_plain: None,
+        abandoned: Vec::new(),
         steps_at_most: None,
         early_changes: Vec::new(),
         is_completing: false,
@@ -146,6 +150,7 @@ impl<C: Caller> Judge<'_, C> {
                 self.leave(&name, has_failed);
                 self.reply(ticket, Reply::done());
             }
+            Request::Abandon { name } => self.note_abandoned(name),
             Request::Park { name, is_parked } => {
                 self.calls.get_mut(&name).into_iter().for_each(|call| call.is_parked = is_parked);
             }

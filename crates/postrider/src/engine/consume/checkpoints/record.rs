@@ -7,7 +7,7 @@
 //! A branch may be about to ask for an unvisited step, so that is a difference only once the
 //! handler has been idle for a while.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
 use crate::model::children::{DIGEST_BYTES, NewChildren};
@@ -108,11 +108,7 @@ impl Record {
 
         let inside = &self.outline.inside;
         if !inside.is_empty() {
-            let is_inside = |inner: &String| {
-                let around = std::iter::successors(inside.get(inner), |step| inside.get(*step));
-                around.take(inside.len()).any(|outer| outer == name)
-            };
-            self.unvisited.retain(|stored| !is_inside(stored));
+            self.unvisited.retain(|stored| !Self::encloses(inside, name, stored));
         }
     }
 
@@ -185,6 +181,23 @@ impl Record {
             self.outline.repeatable.insert(name.to_owned());
             self.is_outdated = true;
         }
+    }
+
+    /// Notes that later steps depend on a step's not having finished, so that it may begin only
+    /// once a run has caught up. Such a run never gets to the steps inside it.
+    pub(super) fn forbid_repetition(&mut self, name: &str) {
+        self.is_outdated |= self.outline.repeatable.remove(name);
+
+        let inside = &self.outline.inside;
+        let is_inside = |inner: &&String| Self::encloses(inside, name, inner);
+        for inner in Vec::from_iter(inside.keys().filter(is_inside).cloned()) {
+            self.excuse(&inner);
+        }
+    }
+
+    fn encloses(inside: &BTreeMap<String, String>, outer: &str, inner: &str) -> bool {
+        let around = std::iter::successors(inside.get(inner), |step| inside.get(*step));
+        around.take(inside.len()).any(|step| step == outer)
     }
 
     /// Notes that no run has to ask for a step.

@@ -60,6 +60,10 @@ pub(in super::super) enum Request {
         name: String,
         has_failed: bool,
     },
+    /// A Rust handler has dropped the work of a call before its end. A `Leave` follows.
+    Abandon {
+        name: String,
+    },
     /// A Rust handler keeps a call without polling it, or polls it again.
     Park {
         name: String,

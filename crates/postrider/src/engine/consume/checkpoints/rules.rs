@@ -257,11 +257,24 @@ impl Rules<'_> {
     }
 
     pub(super) fn warning(&self, name: &str, problem: &str) -> Option<String> {
-        // A name may differ in each job after its first word, as in `ship:7`.
-        let first_word = name.split(|letter: char| !letter.is_alphabetic()).next()?;
-        let rule = problem.split('`').next()?;
-        first_warning(self.run, &format!("{first_word} {rule}"), &about(name, problem))
+        warning_of_step(self.run, name, problem)
     }
+}
+
+fn warning_of_step(run: &Checkpoints, name: &str, problem: &str) -> Option<String> {
+    // A name may differ in each job after its first word, as in `ship:7`.
+    let first_word = name.split(|letter: char| !letter.is_alphabetic()).next()?;
+    let rule = problem.split('`').next()?;
+    first_warning(run, &format!("{first_word} {rule}"), &about(name, problem))
+}
+
+/// Returns a warning for a step whose result does not come back from its JSON as it is.
+pub(in super::super) fn warning_of_changed_result(
+    run: &Checkpoints,
+    name: &str,
+    problem: &str,
+) -> Option<String> {
+    warning_of_step(run, name, &format!("its result {problem}"))
 }
 
 /// Returns a warning for a run whose job has timed out, if `strict` might have spared it.

@@ -44,6 +44,7 @@ impl<C: Caller> Judge<'_, C> {
 
         self.check_commits(name).await?;
         self.check_cancellation(name).await?;
+        self.go_on_without_abandoned(name);
         if !matches!(*work, Work::Race(_) | Work::ChildrenInParts) {
             self.note_work(name).await?;
         }
