@@ -1,13 +1,13 @@
 //! The examples of docs/application/batches.md.
 
 use anyhow::{Result, bail};
-use postrider::EngineBuilder;
 // [start handler]
-use postrider::{Batch, Engine, EventType, HandlerError, Subscription};
+use postrider::prelude::*;
 use serde::Deserialize;
-
 // [end handler]
-use crate::support::database;
+use sqlx::PgPool;
+
+use crate::support::pool;
 
 // [start handler]
 #[derive(Deserialize)]
@@ -15,17 +15,17 @@ struct Product {
     name: String,
 }
 
-async fn index(batch: Batch) -> Result<(), HandlerError> {
+async fn index(batch: Batch) -> Result<()> {
     let mut names = Vec::new();
     for (at, delivery) in batch.deliveries().iter().enumerate() {
         let Product { name } = delivery.event.data()?;
         if name.is_empty() {
-            batch.fail(at, HandlerError::permanent("the product has no name"));
+            batch.fail(at, JobError::permanent("the product has no name").into());
         } else {
             names.push(name);
         }
     }
-    Ok(add_to_index(&names).await?)
+    add_to_index(&names).await
 }
 // [end handler]
 
@@ -35,37 +35,34 @@ struct Move {
     amount: i32,
 }
 
-async fn book(batch: Batch) -> Result<(), HandlerError> {
+async fn book(batch: Batch, mut tx: JobTransaction) -> Result<()> {
     let sql = "update stock set count = count + $2 where item = $1 and count + $2 >= 0";
-    let mut db = database()?.connect().await?;
-    let mut tx = db.transaction().await?;
-
     for (at, delivery) in batch.deliveries().iter().enumerate() {
         if batch.is_held_back(at) {
             continue;
         }
         let Move { amount } = delivery.event.data()?;
-        if tx.execute(sql, &[&delivery.event.key, &amount]).await? == 0 {
+        let update = sqlx::query(sql).bind(&delivery.event.key).bind(amount);
+        if update.execute(&mut *tx).await?.rows_affected() == 0 {
             batch.fail(at, "not enough in stock".into());
         }
     }
-    batch.complete(&mut tx).await?;
-    Ok(tx.commit().await?)
+    Ok(())
 }
 // [end pipelined]
 
-fn builder() -> Result<EngineBuilder> {
+fn builder(pool: &PgPool) -> Result<EngineBuilder> {
     // [start handler]
-    let builder = Engine::builder(database()?)
+    let builder = Engine::with_pool(pool)
         .strict(true)
         .declare(EventType::new("product.changed")?)
-        .subscribe_batch(Subscription::new("search", ["product.changed"])?.batch(200), index);
+        .subscription_to(Subscription::new("search", ["product.changed"])?.batch(200), index);
     // [end handler]
 
     // [start pipelined]
     let builder = builder
         .declare(EventType::new("stock.moved")?)
-        .subscribe_batch(Subscription::new("stock", ["stock.moved"])?.pipelined(), book);
+        .subscription_to(Subscription::new("stock", ["stock.moved"])?.pipelined(), book);
     // [end pipelined]
     Ok(builder)
 }
@@ -76,9 +73,10 @@ async fn add_to_index(names: &[String]) -> Result<()> {
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => builder()?.declare_only().await?,
-        "work" => _ = builder()?.run_due().await?,
+        "declare" => builder(pool)?.declare_only().await?,
+        "work" => _ = builder(pool)?.run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
     Ok(())

@@ -5,41 +5,41 @@ use std::time::Duration;
 
 // [end first]
 use anyhow::{Result, bail};
-use postrider::EngineBuilder;
 // [start first]
-use postrider::{Engine, HandlerError, Job, Kind};
-// [end first]
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
 
-use crate::support::database;
+// [end first]
+use crate::support::pool;
 
 // [start first]
 const DAY: Duration = Duration::from_secs(86_400);
-// [end first]
 
-fn first_version() -> Result<EngineBuilder> {
-    // [start first]
-    async fn fulfil(job: Job<i64>) -> Result<(), HandlerError> {
-        let order = job.arguments;
-        let steps = job.steps();
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "order.fulfil")]
+struct Fulfil(i64);
+
+fn first_version(pool: &PgPool) -> EngineBuilder {
+    async fn fulfil(job: Job<Fulfil>) -> Result<()> {
+        let Fulfil(order) = job.arguments;
+        let steps = job.workflow();
         steps.run("charge", charge_card(order)).await?;
         steps.run("send sms", send_sms(order)).await?;
         steps.sleep("cool off", 3 * DAY).await?;
-        steps.run("ship", ship(order)).await
+        steps.run("ship", ship(order)).await?;
+        Ok(())
     }
 
-    let builder = Engine::builder(database()?).strict(true);
-    let builder = builder.handle(Kind::named("order.fulfil")?, fulfil);
-    // [end first]
-    Ok(builder)
+    Engine::with_pool(pool).strict(true).job(fulfil)
 }
+// [end first]
 
-fn second_version() -> Result<EngineBuilder> {
-    let builder = Engine::builder(database()?).strict(true);
-
-    // [start second]
-    async fn fulfil(job: Job<i64>) -> Result<(), HandlerError> {
-        let order = job.arguments;
-        let steps = job.steps();
+// [start second]
+fn second_version(pool: &PgPool) -> EngineBuilder {
+    async fn fulfil(job: Job<Fulfil>) -> Result<()> {
+        let Fulfil(order) = job.arguments;
+        let steps = job.workflow();
         if steps.first_version() < 2 {
             steps.rename_step("charge", "charge card");
             steps.drop_step("send sms");
@@ -49,67 +49,66 @@ fn second_version() -> Result<EngineBuilder> {
 
         steps.run("charge card", charge_card(order)).await?;
         steps.sleep("cool off", 3 * DAY).await?;
-        steps.run("ship", ship(order)).await
+        steps.run("ship", ship(order)).await?;
+        Ok(())
     }
 
-    let builder = builder.handle(Kind::named("order.fulfil")?.version(2), fulfil);
-    // [end second]
-    Ok(builder)
+    Engine::with_pool(pool).strict(true).job_with(|kind| kind.version(2), fulfil)
 }
+// [end second]
 
-fn careless_version() -> Result<EngineBuilder> {
-    async fn fulfil(job: Job<i64>) -> Result<(), HandlerError> {
-        job.steps().run("charge card", charge_card(job.arguments)).await
+fn careless_version(pool: &PgPool) -> EngineBuilder {
+    async fn fulfil(job: Job<Fulfil>) -> Result<()> {
+        Ok(job.workflow().run("charge card", charge_card(job.arguments.0)).await?)
     }
 
-    let kind = Kind::named("order.fulfil")?.version(2);
-    Ok(Engine::builder(database()?).strict(true).handle(kind, fulfil))
+    Engine::with_pool(pool).strict(true).job_with(|kind| kind.version(2), fulfil)
 }
 
-async fn check_fraud(order: i64) -> Result<(), HandlerError> {
+async fn check_fraud(order: i64) -> Result<()> {
     println!("checked order {order} for fraud");
     Ok(())
 }
 
-async fn charge_card(order: i64) -> Result<(), HandlerError> {
+async fn charge_card(order: i64) -> Result<()> {
     println!("charged order {order}");
     Ok(())
 }
 
-async fn send_sms(order: i64) -> Result<(), HandlerError> {
+async fn send_sms(order: i64) -> Result<()> {
     println!("sent an SMS about order {order}");
     Ok(())
 }
 
-async fn ship(order: i64) -> Result<(), HandlerError> {
+async fn ship(order: i64) -> Result<()> {
     println!("shipped order {order}");
     Ok(())
 }
 
-async fn rehearse(builder: EngineBuilder) -> Result<()> {
+async fn rehearse(pool: &PgPool) -> Result<()> {
     // [start rehearse]
-    let report = builder.rehearse().await?;
+    let report = second_version(pool).rehearse().await?;
     println!("{report}");
     assert!(report.is_safe());
     // [end rehearse]
     Ok(())
 }
 
-async fn work(builder: EngineBuilder) -> Result<()> {
-    builder.run_due().await?;
+async fn deploy_carelessly(pool: &PgPool) -> Result<()> {
+    println!("{}", careless_version(pool).rehearse().await?);
+    careless_version(pool).run_due().await?;
     Ok(())
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => Ok(first_version()?.declare_only().await?),
-        "begin" => work(first_version()?).await,
-        "rehearse" => rehearse(second_version()?).await,
-        "deploy" => work(second_version()?).await,
-        "deploy-carelessly" => {
-            println!("{}", careless_version()?.rehearse().await?);
-            work(careless_version()?).await
-        }
+        "declare" => first_version(pool).declare_only().await?,
+        "begin" => _ = first_version(pool).run_due().await?,
+        "rehearse" => rehearse(pool).await?,
+        "deploy" => _ = second_version(pool).run_due().await?,
+        "deploy-carelessly" => deploy_carelessly(pool).await?,
         _ => bail!("there is no scene {scene}"),
     }
+    Ok(())
 }

@@ -7,36 +7,38 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 // [start app]
 use postrider::admin::{Include, Timer, Watch};
-use postrider::{Engine, EngineBuilder, EventType, Job, Kind};
-use postrider::{SinkKind, Subscription};
-use serde::Deserialize;
+use postrider::prelude::*;
+use postrider::sink::SinkKind;
+use serde::{Deserialize, Serialize};
 // [end app]
+use sqlx::PgPool;
 
-use crate::support::database;
+use crate::support::pool;
 
 // [start app]
-#[derive(Deserialize)]
-struct Order {
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "order.expire")]
+struct Expire {
     id: i64,
 }
 
-async fn expire(job: Job<Order>) {
+async fn expire(job: Job<Expire>) {
     println!("order {} is a day old", job.arguments.id);
 }
 // [end app]
 
-fn builder() -> Result<EngineBuilder> {
+fn builder(pool: &PgPool) -> Result<EngineBuilder> {
     // [start app]
     let watch = Watch::new("orders", "order.changed", "order:{id}");
     let day = Duration::from_secs(86_400);
 
-    let builder = Engine::builder(database()?)
+    let builder = Engine::with_pool(pool)
         .app_name("shop")
         .strict(true)
         .declare(EventType::new("order.changed")?.external())
         .watch(watch.columns(["state"]).include(Include::New))
-        .handle(Kind::named("order.expire")?, expire)
-        .timer(Timer::new("order.expire", "orders", "placed_at").after(day));
+        .job(expire)
+        .timer(Timer::new(Expire::KIND, "orders", "placed_at").after(day));
     // [end app]
     Ok(builder)
 }
@@ -59,21 +61,23 @@ async fn declare(builder: EngineBuilder) -> Result<()> {
     Ok(())
 }
 
-fn without_timer() -> Result<EngineBuilder> {
+fn without_timer(pool: &PgPool) -> Result<EngineBuilder> {
     let watch = Watch::new("orders", "order.changed", "order:{id}");
-    Ok(Engine::builder(database()?)
+    Ok(Engine::with_pool(pool)
         .app_name("shop")
         .strict(true)
         .declare(EventType::new("order.changed")?.external())
         .watch(watch.columns(["state"]).include(Include::New))
-        .handle(Kind::named("order.expire")?, expire))
+        .job(expire))
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => declare(forward(builder()?)?).await,
-        "work" => Ok(forward(builder()?)?.run_due().await.map(drop)?),
-        "declare-without-timer" => declare(forward(without_timer()?)?).await,
+        "declare" => declare(forward(builder(pool)?)?).await?,
+        "work" => _ = forward(builder(pool)?)?.run_due().await?,
+        "declare-without-timer" => declare(forward(without_timer(pool)?)?).await?,
         _ => bail!("there is no scene {scene}"),
     }
+    Ok(())
 }

@@ -2,12 +2,14 @@
 
 use anyhow::{Result, bail};
 // [start declare]
-use postrider::{Check, Engine, EventType, TypeSchema};
-
+use postrider::event::{Check, TypeSchema};
+use postrider::prelude::*;
 // [end declare]
-use crate::support::database;
+use sqlx::PgPool;
 
-async fn declare() -> Result<()> {
+use crate::support::pool;
+
+async fn declare(pool: &PgPool) -> Result<()> {
     // [start declare]
     let schema = serde_json::from_slice(&std::fs::read("order.json")?)?;
     let placed = EventType::new("order.placed")?
@@ -15,14 +17,16 @@ async fn declare() -> Result<()> {
         .schema(TypeSchema::new(schema)?, Check::Enforce)
         .version(2);
 
-    Engine::builder(database()?).strict(true).declare(placed).declare_only().await?;
+    Engine::with_pool(pool).strict(true).declare(placed).declare_only().await?;
     // [end declare]
     Ok(())
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => declare().await,
+        "declare" => declare(pool).await?,
         _ => bail!("there is no scene {scene}"),
     }
+    Ok(())
 }

@@ -4,65 +4,58 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use postrider::EngineBuilder;
+// [start inbox]
+use postrider::inbox::Inbox;
+// [end inbox]
 // [start complete]
-use postrider::{Backoff, Delivery, Engine, EventType, HandlerError};
-use postrider::{Inbox, Policy, Subscription};
-use serde::Deserialize;
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
 // [end complete]
+use sqlx::PgPool;
 use tokio::sync::Mutex;
 use uuid::Uuid;
 
-use crate::support::{advance, database};
+use crate::support::{advance, pool};
 
 // [start complete]
-#[derive(Deserialize)]
-struct Order {
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
+struct OrderPlaced {
     order: i64,
     amount: i32,
 }
 
-async fn book(delivery: Delivery) -> Result<(), HandlerError> {
-    let Order { order, amount } = delivery.event.data()?;
-    let mut db = database()?.connect().await?;
-    let mut tx = db.transaction().await?;
-    tx.execute("insert into ledger values ($1, $2)", &[&order, &amount]).await?;
-    delivery.complete(&mut tx).await?;
-    Ok(tx.commit().await?)
+async fn book(placed: Delivery<OrderPlaced>, mut tx: JobTransaction) -> Result<()> {
+    let insert = sqlx::query("insert into ledger values ($1, $2)");
+    insert.bind(placed.data.order).bind(placed.data.amount).execute(&mut *tx).await?;
+    Ok(())
 }
 // [end complete]
 
 // [start key]
-async fn take_payment(delivery: Delivery) -> Result<(), HandlerError> {
-    let Order { amount, .. } = delivery.event.data()?;
-    Ok(charge(amount, delivery.idempotency_key()).await?)
+async fn take_payment(placed: Delivery<OrderPlaced>) -> Result<()> {
+    charge(placed.data.amount, placed.idempotency_key()).await
 }
 // [end key]
 
-fn builder() -> Result<EngineBuilder> {
+fn builder(pool: &PgPool) -> Result<EngineBuilder> {
     // [start complete]
-    let builder = Engine::builder(database()?)
-        .strict(true)
-        .declare(EventType::new("order.placed")?)
-        .subscribe(Subscription::new("ledger", ["order.placed"])?, book)
-        .completes_in_transaction();
+    let builder = Engine::with_pool(pool).strict(true);
+    let builder = builder.event::<OrderPlaced>().subscription("ledger", book);
     // [end complete]
 
     // [start key]
     let backoff = Backoff::list([Duration::from_secs(60)])?;
-    let policy = Policy { backoff, ..Policy::default() };
-    let payments = Subscription::new("payments", ["order.placed"])?.policy(policy);
-    let builder = builder.subscribe(payments, take_payment);
+    let builder = builder.subscription_with("payments", |it| it.backoff(backoff), take_payment);
     // [end key]
     Ok(builder)
 }
 
 // [start inbox]
-async fn add_points(event_id: &str, points: i32) -> Result<()> {
-    let mut db = database()?.connect().await?;
-    let mut tx = db.transaction().await?;
+async fn add_points(pool: &PgPool, event_id: &str, points: i32) -> Result<()> {
+    let mut tx = pool.begin().await?;
     if Inbox::new("loyalty")?.first_time(&mut tx, event_id).await? {
-        tx.execute("insert into points values ($1)", &[&points]).await?;
+        sqlx::query("insert into points values ($1)").bind(points).execute(&mut *tx).await?;
     }
     Ok(tx.commit().await?)
 }
@@ -80,24 +73,26 @@ async fn charge(amount: i32, key: Uuid) -> Result<()> {
     Ok(())
 }
 
-async fn work() -> Result<()> {
-    builder()?.run_due().await?;
+async fn work(pool: &PgPool) -> Result<()> {
+    builder(pool)?.run_due().await?;
     advance(Duration::from_secs(120)).await?;
-    builder()?.run_due().await?;
+    builder(pool)?.run_due().await?;
     Ok(())
 }
 
-async fn receive_twice() -> Result<()> {
+async fn receive_twice(pool: &PgPool) -> Result<()> {
     let event_id = std::env::var("EVENT_ID")?;
-    add_points(&event_id, 12).await?;
-    add_points(&event_id, 12).await
+    add_points(pool, &event_id, 12).await?;
+    add_points(pool, &event_id, 12).await
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => Ok(builder()?.declare_only().await?),
-        "work" => work().await,
-        "receive-twice" => receive_twice().await,
+        "declare" => builder(pool)?.declare_only().await?,
+        "work" => work(pool).await?,
+        "receive-twice" => receive_twice(pool).await?,
         _ => bail!("there is no scene {scene}"),
     }
+    Ok(())
 }

@@ -1,16 +1,16 @@
 //! The examples of docs/application/failed-jobs.md.
 
 use anyhow::{Result, bail};
+// [start cancel]
+use postrider::job::Cancellation;
+// [end cancel]
 // [start declare]
-use postrider::{
-    Cancellation, Delivery, Engine, EngineBuilder, HandlerError, Job, JobArguments, JobRef, Kind,
-    Recorder, Subscription,
-};
+use postrider::prelude::*;
 use serde::{Deserialize, Serialize};
-// [end declare]
-use tokio_postgres::Client;
+use sqlx::PgPool;
 
-use crate::support::database;
+// [end declare]
+use crate::support::pool;
 
 /// Stands for a carrier that refuses the parcel of order 42.
 async fn book_parcel(order: i64) -> Result<bool> {
@@ -18,72 +18,69 @@ async fn book_parcel(order: i64) -> Result<bool> {
 }
 
 // [start declare]
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "order.ship")]
 struct Shipment {
     order: i64,
 }
 
-impl JobArguments for Shipment {
-    const KIND: &'static str = "order.ship";
-}
-
-async fn ship(job: Job<Shipment>) -> Result<(), HandlerError> {
+async fn ship(job: Job<Shipment>) -> Result<()> {
     if !book_parcel(job.arguments.order).await? {
-        return Err(HandlerError::permanent("the carrier refuses the address"));
+        return Err(JobError::permanent("the carrier refuses the address").into());
     }
     Ok(())
 }
 
-fn shipping() -> Result<EngineBuilder> {
-    let kind = Kind::named(Shipment::KIND)?
-        .discard_event("shipment.failed")
-        .cancel_event("shipment.cancelled");
-    Ok(Engine::builder(database()?).strict(true).handle(kind, ship))
+fn shipping(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool).strict(true).job_with(
+        |kind| kind.discard_event("shipment.failed").cancel_event("shipment.cancelled"),
+        ship,
+    )
 }
 // [end declare]
 
 // [start refund]
-async fn refund(delivery: Delivery) -> Result<(), HandlerError> {
+async fn refund(delivery: Delivery) -> Result<()> {
     let Shipment { order } = delivery.event.data()?;
     println!("refunding order {order} after {}", delivery.event.event_type);
     Ok(())
 }
 
-fn worker() -> Result<EngineBuilder> {
+fn worker(pool: &PgPool) -> Result<EngineBuilder> {
     let refunds = Subscription::new("refunds", ["shipment.failed", "shipment.cancelled"])?;
-    Ok(shipping()?.subscribe(refunds, refund))
+    Ok(shipping(pool).subscription_to(refunds, refund))
 }
 // [end refund]
 
 // [start cancel]
-async fn cancel_order(db: &mut Client, order: i64, job_id: i64) -> Result<()> {
-    let mut tx = db.transaction().await?;
-    let job = JobRef::new(job_id).kind(Shipment::KIND);
-    if Recorder::default().cancel_job(&mut tx, job).await? == Cancellation::Cancelled {
+async fn cancel_order(pool: &PgPool, order: i64, job_id: i64) -> Result<()> {
+    let mut tx = pool.begin().await?;
+    let job = JobHandle::<Shipment>::new(job_id);
+    if Recorder::default().cancel_job(&mut tx, job.as_job()).await? == Cancellation::Cancelled {
         println!("order {order} will not be shipped");
     }
     Ok(tx.commit().await?)
 }
 // [end cancel]
 
-async fn enqueue(db: &mut Client, order: i64) -> Result<i64> {
-    let job = Shipment { order }.job()?.key(format!("order:{order}"));
-    Ok(Recorder::default().enqueue(db, &job).await?.job_id())
+async fn enqueue(pool: &PgPool, order: i64) -> Result<i64> {
+    let request = Shipment { order }.request().key(format!("order:{order}"));
+    Ok(request.enqueue(&mut pool.acquire().await?).await?.id())
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
-    let db = &mut database()?.connect().await?;
+    let pool = &pool().await?;
     match scene {
         "discard" => {
-            worker()?.declare_only().await?;
-            enqueue(db, 42).await?;
+            worker(pool)?.declare_only().await?;
+            enqueue(pool, 42).await?;
         }
         "cancel" => {
-            let job_id = enqueue(db, 43).await?;
-            cancel_order(db, 43, job_id).await?;
+            let job_id = enqueue(pool, 43).await?;
+            cancel_order(pool, 43, job_id).await?;
         }
         _ => bail!("there is no scene {scene}"),
     }
-    worker()?.run_due().await?;
+    worker(pool)?.run_due().await?;
     Ok(())
 }

@@ -1,13 +1,13 @@
 //! The examples of docs/application/failing-endpoints.md.
 
 use anyhow::{Result, bail};
-use postrider::EngineBuilder;
 // [start notify]
-use postrider::{Delivery, Engine, HandlerError, Subscription};
+use postrider::prelude::*;
 use serde::Deserialize;
 // [end notify]
+use sqlx::PgPool;
 
-use crate::support::database;
+use crate::support::pool;
 
 // [start notify]
 #[derive(Deserialize)]
@@ -15,7 +15,7 @@ struct Notice {
     url: String,
 }
 
-async fn notify_owner(delivery: Delivery) -> Result<(), HandlerError> {
+async fn notify_owner(delivery: Delivery) -> Result<()> {
     let event = &delivery.event;
     let Notice { url } = event.data()?;
     send_mail(&event.tenant, &format!("{}: {url}", event.event_type));
@@ -23,10 +23,10 @@ async fn notify_owner(delivery: Delivery) -> Result<(), HandlerError> {
 }
 // [end notify]
 
-fn builder() -> Result<EngineBuilder> {
+fn builder(pool: &PgPool) -> Result<EngineBuilder> {
     // [start notify]
     let notices = Subscription::new("endpoint-notices", ["postrider.endpoint.*"])?;
-    let builder = Engine::builder(database()?).strict(true).subscribe(notices, notify_owner);
+    let builder = Engine::with_pool(pool).strict(true).subscription_to(notices, notify_owner);
     // [end notify]
     Ok(builder)
 }
@@ -36,9 +36,10 @@ fn send_mail(tenant: &str, text: &str) {
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => builder()?.declare_only().await?,
-        "work" => _ = builder()?.run_due().await?,
+        "declare" => builder(pool)?.declare_only().await?,
+        "work" => _ = builder(pool)?.run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
     Ok(())

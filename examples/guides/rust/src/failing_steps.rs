@@ -3,17 +3,22 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use postrider::EngineBuilder;
 // [start undo]
-use postrider::{Engine, HandlerError, Job, Kind, StepOptions};
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
+
 // [end undo]
-
-use crate::support::{advance, database};
+use crate::support::{advance, pool};
 
 // [start undo]
-async fn fulfil(job: Job<i64>) -> Result<(), HandlerError> {
-    let order = job.arguments;
-    let steps = job.steps();
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "order.fulfil")]
+struct Fulfil(i64);
+
+async fn fulfil(job: Job<Fulfil>) -> Result<()> {
+    let Fulfil(order) = job.arguments;
+    let steps = job.workflow();
     let attempts = |count| StepOptions::new().max_attempts(count);
 
     let payment = steps.run_with("charge", attempts(5), charge_card(order)).await??;
@@ -22,52 +27,45 @@ async fn fulfil(job: Job<i64>) -> Result<(), HandlerError> {
     }
     Ok(())
 }
+
+fn worker(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool).strict(true).job(fulfil)
+}
 // [end undo]
 
-fn builder() -> Result<EngineBuilder> {
-    // [start undo]
-    let builder = Engine::builder(database()?).strict(true);
-    let builder = builder.handle(Kind::named("order.fulfil")?, fulfil);
-    // [end undo]
-    Ok(builder)
-}
-
-async fn charge_card(order: i64) -> Result<String, HandlerError> {
+async fn charge_card(order: i64) -> Result<String> {
     if order == 43 {
-        return Err(HandlerError::permanent("the card has expired"));
+        return Err(JobError::permanent("the card has expired").into());
     }
     println!("charged order {order}");
     Ok("pay_81".into())
 }
 
-async fn book_parcel(order: i64) -> Result<(), HandlerError> {
+async fn book_parcel(order: i64) -> Result<()> {
     println!("asking the carrier to take order {order}");
-    Err(HandlerError::retry("the carrier does not answer"))
+    bail!("the carrier does not answer")
 }
 
-async fn refund(payment: &str, attempts: i32) -> Result<(), HandlerError> {
+async fn refund(payment: &str, attempts: i32) -> Result<()> {
     println!("refunded {payment} after {attempts} attempts to ship");
     Ok(())
 }
 
-async fn work() -> Result<()> {
-    builder()?.run_due().await?;
+async fn work_thrice(pool: &PgPool) -> Result<()> {
+    for _ in 0..2 {
+        worker(pool).run_due().await?;
+        advance(Duration::from_secs(60)).await?;
+    }
+    worker(pool).run_due().await?;
     Ok(())
 }
 
-async fn work_thrice() -> Result<()> {
-    for _ in 0..2 {
-        work().await?;
-        advance(Duration::from_secs(60)).await?;
-    }
-    work().await
-}
-
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => builder()?.declare_only().await?,
-        "work" => work().await?,
-        "work-thrice" => work_thrice().await?,
+        "declare" => worker(pool).declare_only().await?,
+        "work" => _ = worker(pool).run_due().await?,
+        "work-thrice" => work_thrice(pool).await?,
         _ => bail!("there is no scene {scene}"),
     }
     Ok(())

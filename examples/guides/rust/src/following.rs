@@ -3,25 +3,23 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+// [start result]
+use postrider::Schema;
+use postrider::job::OutputError;
+// [end result]
 // [start declare]
-use postrider::{
-    Awaited, Engine, EngineBuilder, Follower, HandlerError, Job, JobArguments, JobRef, JobState,
-    Kind, Outcome, Recorder, Schema,
-};
+use postrider::prelude::*;
 use serde::{Deserialize, Serialize};
-// [end declare]
-use tokio_postgres::Client;
+use sqlx::PgPool;
 
-use crate::support::database;
+// [end declare]
+use crate::support::pool;
 
 // [start declare]
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "report.build", output = Report)]
 struct Sales {
     year: i32,
-}
-
-impl JobArguments for Sales {
-    const KIND: &'static str = "report.build";
 }
 
 #[derive(Serialize, Deserialize)]
@@ -29,56 +27,54 @@ struct Report {
     url: String,
 }
 
-async fn build_report(job: Job<Sales>) -> Result<Outcome, HandlerError> {
+async fn build_report(job: Job<Sales>) -> Result<Report> {
     for quarter in 1..=4 {
         // Add up the quarter's orders here.
-        job.steps().report_progress(&(quarter * 25)).await?;
+        job.workflow().report_progress(&(quarter * 25)).await?;
     }
-    let report = Report { url: format!("/reports/{}.pdf", job.arguments.year) };
-    Ok(Outcome::done_with(&report)?)
+    Ok(Report { url: format!("/reports/{}.pdf", job.arguments.year) })
 }
 
-fn worker() -> Result<EngineBuilder> {
-    let kind = Kind::named(Sales::KIND)?;
-    Ok(Engine::builder(database()?).strict(true).handle(kind, build_report))
+fn worker(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool).strict(true).job(build_report)
 }
 // [end declare]
 
 // [start request]
-async fn request_report(db: &mut Client, year: i32) -> Result<i64> {
-    let mut tx = db.transaction().await?;
-    let job = Sales { year }.job()?.key(format!("report:{year}"));
-    let job_id = Recorder::default().enqueue(&mut tx, &job).await?.job_id();
+async fn request_report(pool: &PgPool, year: i32) -> Result<JobHandle<Sales>> {
+    let mut tx = pool.begin().await?;
+    let job = Sales { year }.request().key(format!("report:{year}")).enqueue(&mut tx).await?;
     tx.commit().await?;
-    Ok(job_id)
+    Ok(job)
 }
 // [end request]
 
 // [start result]
-fn follower() -> Result<Follower> {
-    Ok(Follower::new(&database()?, &Schema::default()))
+fn follower(pool: &PgPool) -> Result<Follower> {
+    Ok(Follower::new(&Database::try_from(pool)?, &Schema::default()))
 }
 
-async fn await_report(follower: &Follower, job_id: i64) -> Result<String> {
-    let job = JobRef::new(job_id).kind(Sales::KIND);
-    Ok(match follower.await_job(job, Duration::from_secs(30)).await? {
-        Awaited::Done(end) if end.state == JobState::Completed => {
-            format!("download {}", end.output::<Report>()?.url)
-        }
-        Awaited::Done(_) => "the report has failed".into(),
-        Awaited::TimedOut => "the report is not ready yet".into(),
-    })
+async fn await_report(follower: &Follower, job: &JobHandle<Sales>) -> Result<String> {
+    match follower.output(job, Duration::from_secs(30)).await {
+        Ok(report) => Ok(format!("download {}", report.url)),
+        Err(OutputError::Failed { .. }) => Ok("the report has failed".into()),
+        Err(OutputError::TimedOut) => Ok("the report is not ready yet".into()),
+        Err(error) => Err(error.into()),
+    }
 }
 // [end result]
 
 // [start status]
-async fn show_progress(db: &mut Client, year: i32) -> Result<()> {
+async fn show_progress(pool: &PgPool, year: i32) -> Result<()> {
     let recorder = Recorder::default();
+    let mut db = pool.acquire().await?;
     let key = format!("report:{year}");
-    let Some(job_id) = recorder.find_job(db, Sales::KIND, &key, "").await? else {
+    let Some(job_id) = recorder.find_job(&mut db, Sales::KIND, &key, "").await? else {
         return Ok(());
     };
-    if let Some(status) = recorder.job_status(db, JobRef::new(job_id)).await? {
+
+    let job = JobHandle::<Sales>::new(job_id);
+    if let Some(status) = recorder.job_status(&mut db, job.as_job()).await? {
         let percent = status.progress.as_deref().map_or("0", |json| json.get());
         println!("{}: {percent}%", status.state.as_str());
     }
@@ -86,29 +82,30 @@ async fn show_progress(db: &mut Client, year: i32) -> Result<()> {
 }
 // [end status]
 
-async fn result(db: &mut Client) -> Result<()> {
-    worker()?.declare_only().await?;
-    let job_id = request_report(db, 2026).await?;
-    worker()?.run_due().await?;
-    println!("{}", await_report(&follower()?, job_id).await?);
+async fn result(pool: &PgPool) -> Result<()> {
+    worker(pool).declare_only().await?;
+    let job = request_report(pool, 2026).await?;
+    worker(pool).run_due().await?;
+    println!("{}", await_report(&follower(pool)?, &job).await?);
     Ok(())
 }
 
-async fn too_early(db: &mut Client) -> Result<()> {
-    let mut tx = db.transaction().await?;
-    let job = Recorder::default().enqueue(&mut tx, &Sales { year: 2025 }.job()?).await?;
-    if let Err(error) = await_report(&follower()?, job.job_id()).await {
+async fn too_early(pool: &PgPool) -> Result<()> {
+    let mut tx = pool.begin().await?;
+    let job = Sales { year: 2025 }.enqueue(&mut tx).await?;
+    if let Err(error) = await_report(&follower(pool)?, &job).await {
         println!("{error}");
     }
     Ok(())
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
-    let db = &mut database()?.connect().await?;
+    let pool = &pool().await?;
     match scene {
-        "result" => result(db).await,
-        "progress" => show_progress(db, 2026).await,
-        "too-early" => too_early(db).await,
+        "result" => result(pool).await?,
+        "progress" => show_progress(pool, 2026).await?,
+        "too-early" => too_early(pool).await?,
         _ => bail!("there is no scene {scene}"),
     }
+    Ok(())
 }

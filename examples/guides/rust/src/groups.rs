@@ -1,77 +1,73 @@
 //! The examples of docs/application/groups.md.
 
 use anyhow::{Result, bail};
-use postrider::EngineBuilder;
 // [start handlers]
-use postrider::{Delivery, Engine, EventType, HandlerError, Job, JobRequest, Kind};
-use postrider::{NewJob, Recorder, Subscription};
-use serde::Deserialize;
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
+
 // [end handlers]
-use tokio_postgres::Client;
-
-use crate::support::database;
+use crate::support::pool;
 
 // [start handlers]
-#[derive(Deserialize)]
-struct Counts {
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "import.file")]
+struct ImportFile(String);
+
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "import.finished")]
+struct ImportFinished {
     total: i64,
     completed: i64,
 }
 
-async fn import_file(job: Job<String>) -> Result<(), HandlerError> {
-    load_prices(&job.arguments).await
+async fn import_file(job: Job<ImportFile>) -> Result<()> {
+    load_prices(&job.arguments.0).await
 }
 
-async fn report(delivery: Delivery) -> Result<(), HandlerError> {
-    let Counts { total, completed } = delivery.event.data()?;
-    println!("{}: imported {completed} of {total} files", delivery.event.subject);
-    Ok(())
+async fn report(finished: Delivery<ImportFinished>) {
+    let ImportFinished { total, completed } = finished.data;
+    println!("{}: imported {completed} of {total} files", finished.event.subject);
+}
+
+fn worker(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool)
+        .strict(true)
+        .event::<ImportFinished>()
+        .job(import_file)
+        .subscription("import.report", report)
 }
 // [end handlers]
 
-fn builder() -> Result<EngineBuilder> {
-    // [start handlers]
-    let builder = Engine::builder(database()?)
-        .strict(true)
-        .declare(EventType::new("import.finished")?)
-        .handle(Kind::named("import.file")?, import_file)
-        .subscribe(Subscription::new("import.report", ["import.finished"])?, report);
-    // [end handlers]
-    Ok(builder)
-}
-
 // [start enqueue]
-async fn start_import(db: &mut Client, files: &[&str]) -> Result<()> {
-    let mut jobs = Vec::new();
-    for file in files {
-        let job = NewJob::new("import.file")?.arguments(file)?;
-        jobs.push(JobRequest::from(job).group("import:42"));
+async fn start_import(pool: &PgPool, files: &[&str]) -> Result<()> {
+    let mut tx = pool.begin().await?;
+    for &file in files {
+        ImportFile(file.into()).request().group("import:42").enqueue(&mut tx).await?;
     }
-
-    let recorder = Recorder::default();
-    let mut tx = db.transaction().await?;
-    recorder.enqueue_requests(&mut tx, &jobs).await?;
-    recorder.close_group(&mut tx, "import:42", "import.finished", "").await?;
+    Recorder::default().close_group(&mut tx, "import:42", ImportFinished::TYPE, "").await?;
     Ok(tx.commit().await?)
 }
 // [end enqueue]
 
-async fn load_prices(file: &str) -> Result<(), HandlerError> {
+async fn load_prices(file: &str) -> Result<()> {
     if !file.ends_with(".csv") {
-        return Err(HandlerError::permanent(format!("{file} is not a price list")));
+        return Err(JobError::permanent(format!("{file} is not a price list")).into());
     }
     Ok(())
 }
 
-async fn enqueue() -> Result<()> {
-    builder()?.declare_only().await?;
-    start_import(&mut database()?.connect().await?, &["tea.csv", "coffee.csv", "logo.png"]).await
+async fn enqueue(pool: &PgPool) -> Result<()> {
+    worker(pool).declare_only().await?;
+    start_import(pool, &["tea.csv", "coffee.csv", "logo.png"]).await
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "enqueue" => enqueue().await,
-        "work" => Ok(builder()?.run_due().await.map(drop)?),
+        "enqueue" => enqueue(pool).await?,
+        "work" => _ = worker(pool).run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
+    Ok(())
 }

@@ -4,73 +4,73 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
-use postrider::EngineBuilder;
 // [start handler]
-use postrider::{Backoff, Delivery, Engine, EventType, HandlerError};
-use postrider::{Outcome, Policy, Subscription};
-use serde::Deserialize;
-
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
 // [end handler]
-use crate::support::database;
+use sqlx::PgPool;
+
+use crate::support::pool;
 
 // [start handler]
-#[derive(Deserialize)]
-struct Order {
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
+struct OrderPlaced {
     order: i64,
     amount: i32,
 }
 
-async fn send_receipt(delivery: Delivery) -> Result<(), HandlerError> {
-    let Order { order, amount } = delivery.event.data()?;
+async fn send_receipt(placed: Delivery<OrderPlaced>) -> Result<()> {
+    let OrderPlaced { order, amount } = placed.data;
     send_mail(&format!("receipt for order {order}: {amount} EUR")).await?;
-    println!("sent in attempt {}", delivery.attempt);
+    println!("sent in attempt {}", placed.attempt);
     Ok(())
 }
 // [end handler]
 
 // [start outcomes]
-async fn ship(delivery: Delivery) -> Result<Outcome, HandlerError> {
-    let Order { order, .. } = delivery.event.data()?;
-    match book_parcel(order).await {
-        200 => Ok(Outcome::Done(None)),
-        429 => Ok(Outcome::Snooze(Duration::from_secs(600))),
-        422 => Err(HandlerError::permanent("the address does not exist")),
-        status => Err(format!("the carrier answered {status}").into()),
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.paid")]
+struct OrderPaid {
+    order: i64,
+}
+
+async fn ship(paid: Delivery<OrderPaid>) -> Result<()> {
+    match book_parcel(paid.data.order).await {
+        200 => Ok(()),
+        429 => Err(JobError::snooze(Duration::from_secs(600)).into()),
+        422 => Err(JobError::permanent("the address does not exist").into()),
+        status => bail!("the carrier answered {status}"),
     }
 }
 // [end outcomes]
 
 // [start timeout]
-async fn render_invoice(delivery: Delivery) -> Result<(), HandlerError> {
-    for page in pages_of(&delivery.event.data()?) {
+async fn render_invoice(placed: Delivery<OrderPlaced>) -> Result<()> {
+    for page in pages_of(&placed.data) {
         render(&page).await?;
     }
     Ok(())
 }
 // [end timeout]
 
-fn builder() -> Result<EngineBuilder> {
+fn builder(pool: &PgPool) -> Result<EngineBuilder> {
     // [start handler]
     let backoff = Backoff::exponential(Duration::from_secs(300), Duration::from_secs(3600))?;
-    let policy = Policy { max_attempts: 5, backoff, ..Policy::default() };
-    let receipts = Subscription::new("receipts", ["order.placed"])?.policy(policy);
-
-    let builder = Engine::builder(database()?)
-        .strict(true)
-        .declare(EventType::new("order.placed")?)
-        .subscribe(receipts, send_receipt);
+    let builder = Engine::with_pool(pool).strict(true).event::<OrderPlaced>().subscription_with(
+        "receipts",
+        |it| it.max_attempts(5).backoff(backoff),
+        send_receipt,
+    );
     // [end handler]
 
     // [start outcomes]
-    let builder = builder
-        .declare(EventType::new("order.paid")?)
-        .subscribe(Subscription::new("shipping", ["order.paid"])?, ship);
+    let builder = builder.event::<OrderPaid>().subscription("shipping", ship);
     // [end outcomes]
 
     // [start timeout]
-    let policy = Policy { timeout_ms: 300_000, ..Policy::default() };
-    let invoices = Subscription::new("invoices", ["order.placed"])?.policy(policy);
-    let builder = builder.subscribe(invoices, render_invoice);
+    let timeout = Duration::from_secs(300);
+    let builder = builder.subscription_with("invoices", |it| it.timeout(timeout), render_invoice);
     // [end timeout]
     Ok(builder)
 }
@@ -91,8 +91,8 @@ async fn book_parcel(order: i64) -> u16 {
     }
 }
 
-fn pages_of(order: &Order) -> Vec<String> {
-    vec![format!("invoice {}", order.order)]
+fn pages_of(placed: &OrderPlaced) -> Vec<String> {
+    vec![format!("invoice {}", placed.order)]
 }
 
 async fn render(page: &str) -> Result<()> {
@@ -102,9 +102,10 @@ async fn render(page: &str) -> Result<()> {
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
     IS_MAIL_DOWN.store(scene == "fail", Ordering::Relaxed);
+    let pool = &pool().await?;
     match scene {
-        "declare" => builder()?.declare_only().await?,
-        "fail" | "work" => _ = builder()?.run_due().await?,
+        "declare" => builder(pool)?.declare_only().await?,
+        "fail" | "work" => _ = builder(pool)?.run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
     Ok(())

@@ -1,50 +1,46 @@
 //! The examples of docs/application/incoming.md.
 
 use anyhow::{Result, bail};
-use postrider::EngineBuilder;
 // [start handler]
-use postrider::{Delivery, Engine, HandlerError, Subscription};
-use serde::Deserialize;
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
+
 // [end handler]
-
-use crate::support::database;
+use crate::support::pool;
 
 // [start handler]
-#[derive(Deserialize)]
-struct Invoice {
-    amount_paid: i64,
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "incoming.stripe.invoice.paid")]
+struct InvoicePaid {
+    data: Data,
 }
 
-#[derive(Deserialize)]
+#[derive(Serialize, Deserialize)]
 struct Data {
     object: Invoice,
 }
 
-#[derive(Deserialize)]
-struct StripeEvent {
-    data: Data,
+#[derive(Serialize, Deserialize)]
+struct Invoice {
+    amount_paid: i64,
 }
 
-async fn book_payment(delivery: Delivery) -> Result<(), HandlerError> {
-    let StripeEvent { data } = delivery.event.data()?;
-    let id = &delivery.event.subject;
-    println!("invoice {id} is paid: {} cents", data.object.amount_paid);
-    Ok(())
+async fn book_payment(paid: Delivery<InvoicePaid>) {
+    let InvoicePaid { data } = &paid.data;
+    println!("invoice {} is paid: {} cents", paid.event.subject, data.object.amount_paid);
+}
+
+fn worker(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool).strict(true).subscription("billing", book_payment)
 }
 // [end handler]
 
-fn builder() -> Result<EngineBuilder> {
-    // [start handler]
-    let billing = Subscription::new("billing", ["incoming.stripe.invoice.paid"])?;
-    let builder = Engine::builder(database()?).strict(true).subscribe(billing, book_payment);
-    // [end handler]
-    Ok(builder)
-}
-
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => builder()?.declare_only().await?,
-        "work" => _ = builder()?.run_due().await?,
+        "declare" => worker(pool).declare_only().await?,
+        "work" => _ = worker(pool).run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
     Ok(())

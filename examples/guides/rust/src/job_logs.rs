@@ -3,23 +3,23 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+// [start follow]
+use postrider::Schema;
+use postrider::job::Awaited;
+// [end follow]
 // [start declare]
-use postrider::{
-    Awaited, Engine, EngineBuilder, Follower, Job, JobArguments, JobRef, Kind, Schema,
-};
+use postrider::prelude::*;
 use serde::{Deserialize, Serialize};
-// [end declare]
+use sqlx::PgPool;
 
-use crate::support::database;
+// [end declare]
+use crate::support::pool;
 
 // [start declare]
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "stock.import")]
 struct Import {
     products: Vec<String>,
-}
-
-impl JobArguments for Import {
-    const KIND: &'static str = "stock.import";
 }
 
 async fn import_stock(job: Job<Import>) {
@@ -29,21 +29,20 @@ async fn import_stock(job: Job<Import>) {
     }
 }
 
-fn worker() -> Result<EngineBuilder> {
-    let kind = Kind::named(Import::KIND)?;
-    Ok(Engine::builder(database()?).strict(true).handle(kind, import_stock))
+fn worker(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool).strict(true).job(import_stock)
 }
 // [end declare]
 
 // [start follow]
-fn follower() -> Result<Follower> {
-    Ok(Follower::new(&database()?, &Schema::default()))
+fn follower(pool: &PgPool) -> Result<Follower> {
+    Ok(Follower::new(&Database::try_from(pool)?, &Schema::default()))
 }
 
 async fn show_log(follower: &Follower, job_id: i64, mut after: i32) -> Result<()> {
-    let job = JobRef::new(job_id).kind(Import::KIND);
+    let job = JobHandle::<Import>::new(job_id);
     let timeout = Duration::from_secs(5 * 60);
-    while let Awaited::Done(page) = follower.read_log(job, after, timeout).await? {
+    while let Awaited::Done(page) = follower.read_log(job.as_job(), after, timeout).await? {
         for entry in &page.entries {
             if entry.level.is_none() && entry.dropped == 0 {
                 println!("{}: {}", entry.number, entry.text());
@@ -58,19 +57,20 @@ async fn show_log(follower: &Follower, job_id: i64, mut after: i32) -> Result<()
 }
 // [end follow]
 
-async fn follow() -> Result<()> {
-    worker()?.declare_only().await?;
+async fn follow(pool: &PgPool) -> Result<()> {
+    worker(pool).declare_only().await?;
     let import = Import { products: ["tea", "coffee", "cocoa"].map(String::from).into() };
-    let db = &mut database()?.connect().await?;
-    let job = postrider::Recorder::default().enqueue(db, &import.job()?).await?;
-    worker()?.run_due().await?;
-    show_log(&follower()?, job.job_id(), 0).await
+    let job = import.enqueue(&mut pool.acquire().await?).await?;
+    worker(pool).run_due().await?;
+    show_log(&follower(pool)?, job.id(), 0).await
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "follow" => follow().await,
-        "resume" => show_log(&follower()?, 1, 2).await,
+        "follow" => follow(pool).await?,
+        "resume" => show_log(&follower(pool)?, 1, 2).await?,
         _ => bail!("there is no scene {scene}"),
     }
+    Ok(())
 }

@@ -6,34 +6,36 @@ use std::time::Duration;
 // [end subscribe]
 use anyhow::{Result, bail};
 // [start subscribe]
-use postrider::{Delivery, Engine, EngineBuilder, EventType};
-use postrider::{HandlerError, LaneBy, Lanes, Subscription};
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
 
 // [end subscribe]
-use crate::support::database;
+use crate::support::pool;
 
 // [start subscribe]
-async fn send_receipt(delivery: Delivery) -> Result<(), HandlerError> {
-    println!("receipt sent for {}", delivery.event.tenant);
-    Ok(())
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
+struct OrderPlaced {}
+
+async fn send_receipt(placed: Delivery<OrderPlaced>) {
+    println!("receipt sent for {}", placed.event.tenant);
 }
 
-fn shop() -> Result<EngineBuilder> {
+fn shop(pool: &PgPool) -> EngineBuilder {
     let running_max = 5;
     let lanes = Lanes::by(LaneBy::Tenant, running_max).rate(2, Duration::from_secs(3600));
-    let mail = Subscription::new("mail", ["order.placed"])?.lanes(lanes);
 
-    Ok(Engine::builder(database()?)
-        .strict(true)
-        .declare(EventType::new("order.placed")?)
-        .subscribe(mail, send_receipt))
+    let builder = Engine::with_pool(pool).strict(true).event::<OrderPlaced>();
+    builder.subscription_with("mail", |it| it.lanes(lanes), send_receipt)
 }
 // [end subscribe]
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => shop()?.declare_only().await?,
-        "work" => _ = shop()?.run_due().await?,
+        "declare" => shop(pool).declare_only().await?,
+        "work" => _ = shop(pool).run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
     Ok(())

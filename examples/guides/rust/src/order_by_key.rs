@@ -2,41 +2,40 @@
 
 use anyhow::{Result, bail};
 // [start subscribe]
-use postrider::{Delivery, Engine, EngineBuilder, EventType};
-use postrider::{HandlerError, OnFailure, Subscription};
-use serde::Deserialize;
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
 
 // [end subscribe]
-use crate::support::database;
+use crate::support::pool;
 
 // [start subscribe]
-#[derive(Deserialize)]
-struct Change {
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.changed")]
+struct OrderChanged {
     state: String,
 }
 
-async fn track(delivery: Delivery) -> Result<(), HandlerError> {
-    let Change { state } = delivery.event.data()?;
-    if !["paid", "packed", "shipped"].contains(&state.as_str()) {
-        return Err(HandlerError::permanent("unknown state"));
+async fn track(changed: Delivery<OrderChanged>) -> Result<()> {
+    let state = changed.data.state.as_str();
+    if !["paid", "packed", "shipped"].contains(&state) {
+        return Err(JobError::permanent("unknown state").into());
     }
-    println!("{} is {state}", delivery.event.key);
+    println!("{} is {state}", changed.event.key);
     Ok(())
 }
 
-fn shop() -> Result<EngineBuilder> {
-    let tracking = Subscription::new("tracking", ["order.changed"])?;
-    Ok(Engine::builder(database()?)
-        .strict(true)
-        .declare(EventType::new("order.changed")?)
-        .subscribe(tracking.in_order(OnFailure::Park), track))
+fn shop(pool: &PgPool) -> EngineBuilder {
+    let builder = Engine::with_pool(pool).strict(true).event::<OrderChanged>();
+    builder.subscription_with("tracking", |it| it.in_order(OnFailure::Park), track)
 }
 // [end subscribe]
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => shop()?.declare_only().await?,
-        "work" => _ = shop()?.run_due().await?,
+        "declare" => shop(pool).declare_only().await?,
+        "work" => _ = shop(pool).run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
     Ok(())

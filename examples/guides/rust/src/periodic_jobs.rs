@@ -2,14 +2,16 @@
 
 use anyhow::{Result, bail};
 // [start declare]
-use postrider::{Engine, EngineBuilder, Job, Kind, Periodic};
+use postrider::prelude::*;
 use serde::{Deserialize, Serialize};
-// [end declare]
+use sqlx::PgPool;
 
-use crate::support::database;
+// [end declare]
+use crate::support::pool;
 
 // [start declare]
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "carts.purge")]
 struct Purge {
     days: i32,
 }
@@ -18,21 +20,21 @@ async fn purge_carts(job: Job<Purge>) {
     println!("deleting the carts that are older than {} days", job.arguments.days);
 }
 
-fn worker() -> Result<EngineBuilder> {
-    let kind = Kind::named("carts.purge")?;
-    let nightly = Periodic::new("carts.purge", kind.name(), "30 2 * * *")?
+fn worker(pool: &PgPool) -> Result<EngineBuilder> {
+    let nightly = Periodic::new("carts.purge", Purge::KIND, "30 2 * * *")?
         .arguments(&Purge { days: 30 })?
         .time_zone("Europe/Berlin")?;
 
-    let builder = Engine::builder(database()?).app_name("shop").strict(true);
-    Ok(builder.handle(kind, purge_carts).periodic(nightly))
+    Ok(Engine::with_pool(pool).app_name("shop").strict(true).job(purge_carts).periodic(nightly))
 }
 // [end declare]
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => Ok(worker()?.declare_only().await?),
-        "work" => Ok(worker()?.run_due().await.map(drop)?),
+        "declare" => worker(pool)?.declare_only().await?,
+        "work" => _ = worker(pool)?.run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
+    Ok(())
 }
