@@ -4,26 +4,35 @@
 use std::env::var;
 
 use anyhow::Result;
-use postrider::{Database, Engine, EventType, NewEvent, Recorder, SinkKind, Subscription};
-use serde::Serialize;
-use tokio_postgres::Transaction;
+use postrider::prelude::*;
+use postrider::sink::SinkKind;
+use serde::{Deserialize, Serialize};
+use sqlx::{PgPool, PgTransaction};
 
-#[derive(Serialize)]
-struct OrderUpdate<'a> {
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
+struct OrderPlaced {
     order: i64,
-    state: &'a str,
+    state: String,
 }
 
-async fn declare(database: &Database) -> Result<()> {
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.changed")]
+struct OrderChanged {
+    order: i64,
+    state: String,
+}
+
+async fn declare(pool: &PgPool) -> Result<()> {
     let url = format!("kafka://{}", var("KAFKA_SERVERS")?);
     let out = Subscription::new("orders.out", ["order.*"])?
         .sink(SinkKind::Kafka, [("url", url), ("topic", var("KAFKA_TOPIC")?)])
         .pipelined();
 
-    let engine = Engine::builder(database.clone())
+    let engine = Engine::with_pool(pool)
         .strict(true)
-        .declare(EventType::new("order.placed")?.external())
-        .declare(EventType::new("order.changed")?.external())
+        .declare(EventType::new(OrderPlaced::TYPE)?.external())
+        .declare(EventType::new(OrderChanged::TYPE)?.external())
         .sink(postrider_sinks::kafka())
         .forward(out);
     Ok(engine.declare_only().await?)
@@ -31,22 +40,21 @@ async fn declare(database: &Database) -> Result<()> {
 // [end declare]
 
 // [start record]
-async fn place_order(tx: &mut Transaction<'_>, order: i64, amount: i32) -> Result<()> {
-    let insert = "insert into orders (id, amount) values ($1, $2)";
-    tx.execute(insert, &[&order, &amount]).await?;
+async fn place_order(tx: &mut PgTransaction<'_>, order: i64, amount: i32) -> Result<()> {
+    let insert = sqlx::query("insert into orders (id, amount) values ($1, $2)");
+    insert.bind(order).bind(amount).execute(&mut **tx).await?;
 
-    let event = NewEvent::new("order.placed", format!("order:{order}"))?
-        .data(&OrderUpdate { order, state: "placed" })?;
-    Recorder::default().record(tx, &event).await?;
+    let placed = OrderPlaced { order, state: "placed".into() };
+    placed.record(tx, format!("order:{order}")).await?;
     Ok(())
 }
 
-async fn change_order(tx: &mut Transaction<'_>, order: i64, state: &str) -> Result<()> {
-    tx.execute("update orders set state = $1 where id = $2", &[&state, &order]).await?;
+async fn change_order(tx: &mut PgTransaction<'_>, order: i64, state: &str) -> Result<()> {
+    let update = sqlx::query("update orders set state = $1 where id = $2");
+    update.bind(state).bind(order).execute(&mut **tx).await?;
 
-    let event = NewEvent::new("order.changed", format!("order:{order}"))?
-        .data(&OrderUpdate { order, state })?;
-    Recorder::default().record(tx, &event).await?;
+    let changed = OrderChanged { order, state: state.into() };
+    changed.record(tx, format!("order:{order}")).await?;
     Ok(())
 }
 // [end record]
@@ -54,28 +62,27 @@ async fn change_order(tx: &mut Transaction<'_>, order: i64, state: &str) -> Resu
 // [start main]
 #[tokio::main]
 async fn main() -> Result<()> {
-    let database = Database::new(&var("DATABASE_URL")?)?;
-    declare(&database).await?;
+    let pool = PgPool::connect(&var("DATABASE_URL")?).await?;
+    declare(&pool).await?;
 
-    let mut db = database.connect().await?;
     let create = "create table if not exists public.orders (
         id bigint primary key, amount int, state text default 'placed')";
-    db.batch_execute(create).await?;
+    sqlx::query(create).execute(&pool).await?;
 
-    let mut tx = db.transaction().await?;
+    let mut tx = pool.begin().await?;
     place_order(&mut tx, 1, 12).await?;
     tx.commit().await?;
 
-    let mut tx = db.transaction().await?;
+    let mut tx = pool.begin().await?;
     place_order(&mut tx, 2, 99).await?;
     tx.rollback().await?; // The customer's card was declined.
 
-    let mut tx = db.transaction().await?;
+    let mut tx = pool.begin().await?;
     place_order(&mut tx, 3, 30).await?;
     tx.commit().await?;
 
     for (order, state) in [(1, "paid"), (3, "cancelled"), (1, "shipped")] {
-        let mut tx = db.transaction().await?;
+        let mut tx = pool.begin().await?;
         change_order(&mut tx, order, state).await?;
         tx.commit().await?;
     }

@@ -4,12 +4,12 @@
 use std::env::var;
 
 use anyhow::{Context, Result};
-use postrider::{Database, Inbox};
+use postrider::inbox::Inbox;
 use rdkafka::ClientConfig;
 use rdkafka::consumer::{CommitMode, Consumer, StreamConsumer};
 use rdkafka::message::{Headers, Message};
 use serde::Deserialize;
-use tokio_postgres::Client;
+use sqlx::PgPool;
 
 #[derive(Deserialize)]
 struct OrderUpdate {
@@ -17,14 +17,14 @@ struct OrderUpdate {
     state: String,
 }
 
-async fn apply(db: &mut Client, event_id: &str, value: &[u8]) -> Result<()> {
+async fn apply(pool: &PgPool, event_id: &str, value: &[u8]) -> Result<()> {
     let OrderUpdate { order, state } = serde_json::from_slice(value)?;
 
-    let mut tx = db.transaction().await?;
+    let mut tx = pool.begin().await?;
     let is_new = Inbox::new("tracking")?.first_time(&mut tx, event_id).await?;
     if is_new {
-        let insert = "insert into history (order_id, state) values ($1, $2)";
-        tx.execute(insert, &[&order, &state]).await?;
+        let insert = sqlx::query("insert into history (order_id, state) values ($1, $2)");
+        insert.bind(order).bind(&state).execute(&mut *tx).await?;
     }
     tx.commit().await?;
 
@@ -36,10 +36,10 @@ async fn apply(db: &mut Client, event_id: &str, value: &[u8]) -> Result<()> {
 // [start main]
 #[tokio::main]
 async fn main() -> Result<()> {
-    let mut db = Database::new(&var("DATABASE_URL")?)?.connect().await?;
+    let pool = PgPool::connect(&var("DATABASE_URL")?).await?;
     let create = "create table if not exists public.history (
         id bigserial, order_id bigint, state text)";
-    db.batch_execute(create).await?;
+    sqlx::query(create).execute(&pool).await?;
 
     let consumer: StreamConsumer = ClientConfig::new()
         .set("bootstrap.servers", var("KAFKA_SERVERS")?)
@@ -55,7 +55,7 @@ async fn main() -> Result<()> {
         let id = headers.iter().find(|header| header.key == "ce_id");
         let id = str::from_utf8(id.and_then(|id| id.value).context("no event id")?)?;
 
-        apply(&mut db, id, record.payload().unwrap_or_default()).await?;
+        apply(&pool, id, record.payload().unwrap_or_default()).await?;
         consumer.commit_message(&record, CommitMode::Sync)?;
     }
 }

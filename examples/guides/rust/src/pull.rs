@@ -4,15 +4,16 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 // [start client]
-use postrider::Schema;
 use postrider::admin::{Admin, PullRequest};
+use postrider::{Database, Schema};
 // [end client]
+use sqlx::PgPool;
 
-use crate::support::database;
+use crate::support::pool;
 
-async fn work() -> Result<()> {
+async fn work(pool: &PgPool) -> Result<()> {
     // [start client]
-    let admin = Admin::connect(&database()?, &Schema::default()).await?;
+    let admin = Admin::connect(&Database::try_from(pool)?, &Schema::default()).await?;
     let request = PullRequest { wait: Duration::from_secs(20), ..PullRequest::default() };
 
     for pulled in admin.pull("warehouse", &request).await? {
@@ -29,7 +30,7 @@ fn pack_parcel(subject: &str) {
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
     match scene {
-        "work" => work().await,
+        "work" => work(&pool().await?).await,
         _ => bail!("there is no scene {scene}"),
     }
 }

@@ -1,61 +1,65 @@
 //! The examples of docs/application/queues.md.
 
-use anyhow::{Result, bail};
 // [start policy]
-use postrider::{Engine, EngineBuilder, Job, Kind, Policy};
-use serde::Deserialize;
+use std::time::Duration;
 
 // [end policy]
-use crate::support::database;
+use anyhow::{Result, bail};
+// [start policy]
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
+// [end policy]
+use sqlx::PgPool;
+
+use crate::support::pool;
 
 // [start policy]
-#[derive(Deserialize)]
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "report.build")]
 struct Report {
     month: String,
 }
 
-#[derive(Deserialize)]
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "mail.receipt")]
 struct Receipt {
     order: i64,
 }
 
-fn with_reports(builder: EngineBuilder) -> Result<EngineBuilder> {
-    let queue = "reports".into();
-    let slow = Policy { queue, timeout_ms: 900_000, max_attempts: 3, ..Policy::default() };
-    let kind = Kind::named("report.build")?.policy(slow).version(2);
-    Ok(builder.handle(kind, async |job: Job<Report>| {
-        println!("report for {}", job.arguments.month);
-    }))
+fn with_reports(builder: EngineBuilder) -> EngineBuilder {
+    let timeout = Duration::from_mins(15);
+    builder.job_with(
+        |kind| kind.queue("reports").timeout(timeout).max_attempts(3).version(2),
+        async |job: Job<Report>| println!("report for {}", job.arguments.month),
+    )
 }
 
-fn with_receipts(builder: EngineBuilder) -> Result<EngineBuilder> {
-    Ok(builder.handle(Kind::named("mail.receipt")?, async |job: Job<Receipt>| {
-        println!("receipt for order {}", job.arguments.order);
-    }))
+fn with_receipts(builder: EngineBuilder) -> EngineBuilder {
+    builder.job(async |job: Job<Receipt>| println!("receipt for order {}", job.arguments.order))
 }
 // [end policy]
 
-async fn declare() -> Result<()> {
+async fn declare(pool: &PgPool) -> Result<()> {
     // [start declare]
-    let builder = Engine::builder(database()?).strict(true);
-    with_receipts(with_reports(builder)?)?.declare_only().await?;
+    let builder = Engine::with_pool(pool).strict(true);
+    with_receipts(with_reports(builder)).declare_only().await?;
     // [end declare]
     Ok(())
 }
 
-async fn work() -> Result<()> {
-    let stop = std::future::pending();
+async fn work(pool: &PgPool) -> Result<()> {
     // [start run]
-    let builder = Engine::builder(database()?).strict(true).queue("reports", 2);
-    with_reports(builder)?.start().await?.run_until(stop).await?;
+    let builder = Engine::with_pool(pool).strict(true).queue("reports", 2);
+    with_reports(builder).start().await?.run_until(stop_signal()).await?;
     // [end run]
     Ok(())
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => declare().await,
-        "work" => work().await,
+        "declare" => declare(pool).await,
+        "work" => work(pool).await,
         _ => bail!("there is no scene {scene}"),
     }
 }

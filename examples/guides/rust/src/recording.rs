@@ -1,75 +1,78 @@
 //! The examples of docs/application/recording.md.
 
 use anyhow::{Result, bail};
+use postrider::Uuid;
 // [start declare]
-use postrider::{Engine, EngineBuilder, EventType, NewEvent, Recorder, Uuid};
-use serde::Serialize;
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
 // [end declare]
-use tokio_postgres::Client;
 
-use crate::support::database;
+use crate::support::pool;
 
 // [start declare]
-#[derive(Serialize)]
-struct Order {
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
+struct OrderPlaced {
     order: i64,
     amount: i32,
 }
 
-fn shop() -> Result<EngineBuilder> {
-    Ok(Engine::builder(database()?)
-        .strict(true)
-        .declare(EventType::new("order.placed")?)
-        .declare(EventType::new("order.paid")?))
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.paid")]
+struct OrderPaid {
+    order: i64,
+    amount: i32,
+}
+
+fn shop(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool).strict(true).event::<OrderPlaced>().event::<OrderPaid>()
 }
 // [end declare]
 
 // [start record]
-async fn place_order(db: &mut Client, order: i64, amount: i32) -> Result<()> {
-    let mut tx = db.transaction().await?;
-    let insert = "insert into orders (id, amount) values ($1, $2)";
-    tx.execute(insert, &[&order, &amount]).await?;
+async fn place_order(pool: &PgPool, order: i64, amount: i32) -> Result<()> {
+    let mut tx = pool.begin().await?;
+    let insert = sqlx::query("insert into orders (id, amount) values ($1, $2)");
+    insert.bind(order).bind(amount).execute(&mut *tx).await?;
 
-    let subject = format!("order:{order}");
-    let event = NewEvent::new("order.placed", subject)?.data(&Order { order, amount })?;
-    Recorder::default().record(&mut tx, &event).await?;
+    OrderPlaced { order, amount }.record(&mut tx, format!("order:{order}")).await?;
     Ok(tx.commit().await?)
 }
 // [end record]
 
 // [start options]
-async fn on_payment(db: &mut Client, payment: Uuid, paid: &Order) -> Result<()> {
-    let mut tx = db.transaction().await?;
-    tx.execute("update orders set state = 'paid' where id = $1", &[&paid.order]).await?;
+async fn on_payment(pool: &PgPool, payment: Uuid, paid: &OrderPaid) -> Result<()> {
+    let mut tx = pool.begin().await?;
+    let update = sqlx::query("update orders set state = 'paid' where id = $1");
+    update.bind(paid.order).execute(&mut *tx).await?;
 
-    let event = NewEvent::new("order.paid", format!("order:{}", paid.order))?
-        .data(paid)?
-        .id(payment)
-        .tenant("acme")?
-        .header("channel", "web")?;
+    let event = paid.event(format!("order:{}", paid.order))?;
+    let event = event.id(payment).tenant("acme")?.header("channel", "web")?;
     Recorder::default().record(&mut tx, &event).await?;
     Ok(tx.commit().await?)
 }
 // [end options]
 
-async fn place(db: &mut Client) -> Result<()> {
+async fn place(pool: &PgPool) -> Result<()> {
     // [start store]
-    shop()?.declare_only().await?;
+    shop(pool).declare_only().await?;
     // [end store]
-    place_order(db, 42, 12).await
+    place_order(pool, 42, 12).await
 }
 
-async fn pay_twice(db: &mut Client) -> Result<()> {
+async fn pay_twice(pool: &PgPool) -> Result<()> {
     let payment = "6fa459ea-ee8a-4ca4-894e-db77e160355e".parse()?;
-    on_payment(db, payment, &Order { order: 42, amount: 12 }).await?;
-    on_payment(db, payment, &Order { order: 42, amount: 12 }).await
+    let paid = OrderPaid { order: 42, amount: 12 };
+    on_payment(pool, payment, &paid).await?;
+    on_payment(pool, payment, &paid).await
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
-    let mut db = database()?.connect().await?;
+    let pool = &pool().await?;
     match scene {
-        "place" => place(&mut db).await,
-        "pay-twice" => pay_twice(&mut db).await,
+        "place" => place(pool).await,
+        "pay-twice" => pay_twice(pool).await,
         _ => bail!("there is no scene {scene}"),
     }
 }

@@ -2,37 +2,47 @@
 
 use anyhow::{Result, bail};
 // [start rename]
-use postrider::{Engine, Job, Kind};
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
 // [end rename]
+use sqlx::PgPool;
 
-use crate::support::database;
+use crate::support::pool;
 
 // [start rename]
-async fn send_receipt(job: Job<i64>) {
-    println!("{}: sent the receipt of order {}", job.kind, job.arguments);
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "mail.receipt")]
+struct Receipt(i64);
+
+async fn send_receipt(job: Job<Receipt>) {
+    println!("{}: sent the receipt of order {}", job.kind, job.arguments.0);
 }
 // [end rename]
 
-async fn declare_former() -> Result<()> {
-    let builder = Engine::builder(database()?).strict(true);
-    Ok(builder.handle(Kind::named("mail")?, send_receipt).declare_only().await?)
+/// The same job before its rename.
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "mail")]
+struct Mail(i64);
+
+async fn declare_former(pool: &PgPool) -> Result<()> {
+    let builder = Engine::with_pool(pool).strict(true).job(async |_: Job<Mail>| ());
+    Ok(builder.declare_only().await?)
 }
 
-async fn work() -> Result<()> {
+async fn work(pool: &PgPool) -> Result<()> {
     // [start rename]
-    let builder = Engine::builder(database()?)
-        .strict(true)
-        .rename("mail", "mail.receipt")
-        .handle(Kind::named("mail.receipt")?, send_receipt);
+    let builder = Engine::with_pool(pool).strict(true);
+    let builder = builder.rename("mail", "mail.receipt").job(send_receipt);
     // [end rename]
     builder.run_due().await?;
     Ok(())
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare-former" => declare_former().await,
-        "work" => work().await,
+        "declare-former" => declare_former(pool).await,
+        "work" => work(pool).await,
         _ => bail!("there is no scene {scene}"),
     }
 }

@@ -2,15 +2,17 @@
 
 use anyhow::{Result, bail};
 // [start declare]
-use postrider::{Engine, EngineBuilder, Job, Kind, NewSchedule, Recorder};
+use postrider::prelude::*;
+use postrider::schedule::NewSchedule;
 use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
 // [end declare]
-use tokio_postgres::Client;
 
-use crate::support::database;
+use crate::support::pool;
 
 // [start declare]
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "order.repeat")]
 struct Reorder {
     customer: i64,
 }
@@ -19,17 +21,16 @@ async fn repeat_order(job: Job<Reorder>) {
     println!("placing the standing order of customer {}", job.arguments.customer);
 }
 
-fn worker() -> Result<EngineBuilder> {
-    let kind = Kind::named("order.repeat")?;
-    Ok(Engine::builder(database()?).strict(true).handle(kind, repeat_order))
+fn worker(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool).strict(true).job(repeat_order)
 }
 // [end declare]
 
 // [start set]
-async fn choose_times(db: &mut Client, customer: i64, cron: &str, zone: &str) -> Result<()> {
-    let mut tx = db.transaction().await?;
+async fn choose_times(pool: &PgPool, customer: i64, cron: &str, zone: &str) -> Result<()> {
+    let mut tx = pool.begin().await?;
     // Store the customer's choice in your own tables here.
-    let schedule = NewSchedule::new("order.repeat", format!("customer:{customer}"), cron)?
+    let schedule = NewSchedule::new(Reorder::KIND, format!("customer:{customer}"), cron)?
         .arguments(&Reorder { customer })?
         .time_zone(zone);
     Recorder::default().set_schedule(&mut tx, &schedule).await?;
@@ -37,25 +38,25 @@ async fn choose_times(db: &mut Client, customer: i64, cron: &str, zone: &str) ->
 }
 // [end set]
 
-async fn choose(db: &mut Client) -> Result<()> {
-    worker()?.declare_only().await?;
-    choose_times(db, 7, "0 8 * * MON", "Europe/Berlin").await
+async fn choose(pool: &PgPool) -> Result<()> {
+    worker(pool).declare_only().await?;
+    choose_times(pool, 7, "0 8 * * MON", "Europe/Berlin").await
 }
 
-async fn stop(db: &mut Client) -> Result<()> {
-    let mut tx = db.transaction().await?;
+async fn stop(pool: &PgPool) -> Result<()> {
+    let mut tx = pool.begin().await?;
     // [start delete]
-    Recorder::default().delete_schedule(&mut tx, "order.repeat", "customer:7", "").await?;
+    Recorder::default().delete_schedule(&mut tx, Reorder::KIND, "customer:7", "").await?;
     // [end delete]
     Ok(tx.commit().await?)
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
-    let db = &mut database()?.connect().await?;
+    let pool = &pool().await?;
     match scene {
-        "choose" => choose(db).await,
-        "work" => Ok(worker()?.run_due().await.map(drop)?),
-        "stop" => stop(db).await,
+        "choose" => choose(pool).await,
+        "work" => Ok(worker(pool).run_due().await.map(drop)?),
+        "stop" => stop(pool).await,
         _ => bail!("there is no scene {scene}"),
     }
 }

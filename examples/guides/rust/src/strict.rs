@@ -3,44 +3,46 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use postrider::EngineBuilder;
 // [start on]
-use postrider::{Engine, HandlerError, Job, Kind, Policy};
-
+use postrider::prelude::*;
 // [end on]
-use crate::support::database;
+use serde::{Deserialize, Serialize};
+
+use crate::support::pool;
 
 // [start mistake]
-async fn remind(job: Job<i64>) -> Result<(), HandlerError> {
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "order.remind")]
+struct Remind(i64);
+
+async fn remind(job: Job<Remind>) -> Result<()> {
+    let steps = job.workflow();
     let mail_and_wait = async {
-        send_reminder(job.arguments).await;
+        send_reminder(job.arguments.0).await;
         // Wrong: this is inside the step.
-        job.steps().sleep("wait", Duration::from_secs(86_400)).await
+        steps.sleep("wait", Duration::from_hours(24)).await
     };
-    job.steps().run("mail", mail_and_wait).await
+    steps.run("mail", mail_and_wait).await?;
+    Ok(())
 }
 // [end mistake]
-
-fn builder() -> Result<EngineBuilder> {
-    // [start on]
-    let builder = Engine::builder(database()?).strict(true);
-    // [end on]
-
-    // [start mistake]
-    let once = Policy { max_attempts: 1, ..Policy::default() };
-    let builder = builder.handle(Kind::named("order.remind")?.policy(once), remind);
-    // [end mistake]
-    Ok(builder)
-}
 
 async fn send_reminder(order: i64) {
     println!("reminder for order {order}");
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
+    // [start on]
+    let builder = Engine::with_pool(pool).strict(true);
+    // [end on]
+    // [start mistake]
+    let builder = builder.job_with(|kind| kind.max_attempts(1), remind);
+    // [end mistake]
+
     match scene {
-        "declare" => builder()?.declare_only().await?,
-        "work" => _ = builder()?.run_due().await?,
+        "declare" => builder.declare_only().await?,
+        "work" => _ = builder.run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
     Ok(())

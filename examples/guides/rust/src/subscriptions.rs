@@ -1,15 +1,16 @@
 //! The examples of docs/application/subscriptions.md.
 
 use anyhow::{Result, bail};
-use postrider::EngineBuilder;
 // [start backfill]
 use postrider::admin::Since;
 // [end backfill]
 // [start glob]
-use postrider::{Delivery, Engine, HandlerError, Subscription};
-
+use postrider::prelude::*;
 // [end glob]
-use crate::support::database;
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
+
+use crate::support::pool;
 
 // [start glob]
 async fn audit(delivery: Delivery) {
@@ -18,54 +19,56 @@ async fn audit(delivery: Delivery) {
 // [end glob]
 
 // [start filter]
-#[derive(serde::Deserialize)]
-struct Order {
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
+struct OrderPlaced {
     amount: i32,
 }
 
-async fn review(delivery: Delivery) -> Result<(), HandlerError> {
-    let Order { amount } = delivery.event.data()?;
-    println!("review: {} for {amount} EUR", delivery.event.subject);
-    Ok(())
+async fn review(placed: Delivery<OrderPlaced>) {
+    println!("review: {} for {} EUR", placed.event.subject, placed.data.amount);
 }
 // [end filter]
 
 // [start backfill]
-async fn count_revenue(delivery: Delivery) -> Result<(), HandlerError> {
-    println!("revenue: {} EUR", delivery.event.data::<Order>()?.amount);
-    Ok(())
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.paid")]
+struct OrderPaid {
+    amount: i32,
+}
+
+async fn count_revenue(paid: Delivery<OrderPaid>) {
+    println!("revenue: {} EUR", paid.data.amount);
 }
 // [end backfill]
 
-fn builder() -> Result<EngineBuilder> {
+fn builder(pool: &PgPool) -> Result<EngineBuilder> {
     // [start glob]
-    let builder = Engine::builder(database()?)
-        .strict(true)
-        .subscribe(Subscription::new("audit", ["order.*"])?, audit);
+    let orders = Subscription::new("audit", ["order.*"])?;
+    let builder = Engine::with_pool(pool).strict(true).subscription_to(orders, audit);
     // [end glob]
 
     // [start filter]
-    let large = Subscription::new("review", ["order.placed"])?.filter("$.data.amount > 100");
-    let builder = builder.subscribe(large, review);
+    let large = "$.data.amount > 100";
+    let builder = builder.subscription_with("review", |it| it.filter(large), review);
     // [end filter]
     Ok(builder)
 }
 
 async fn backfill(builder: EngineBuilder) -> Result<()> {
     // [start backfill]
-    let builder = builder
-        .subscribe(Subscription::new("revenue", ["order.paid"])?, count_revenue)
-        .backfill(Since::Beginning);
+    let builder = builder.subscription("revenue", count_revenue).backfill(Since::Beginning);
     // [end backfill]
     builder.run_due().await?;
     Ok(())
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let builder = builder(&pool().await?)?;
     match scene {
-        "declare" => builder()?.declare_only().await?,
-        "work" => _ = builder()?.run_due().await?,
-        "backfill" => backfill(builder()?).await?,
+        "declare" => builder.declare_only().await?,
+        "work" => _ = builder.run_due().await?,
+        "backfill" => backfill(builder).await?,
         _ => bail!("there is no scene {scene}"),
     }
     Ok(())

@@ -1,71 +1,67 @@
 //! The examples of docs/application/testing.md.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+// [start shop]
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
-// [start setup]
-use postrider::Schema;
-use postrider::testing::Testing;
-// [end setup]
+use anyhow::Result;
+// [end shop]
+use anyhow::ensure;
 // [start shop]
-use postrider::{Backoff, Database, Delivery, Engine, EngineBuilder, EventType};
-use postrider::{HandlerError, Job, Kind, NewEvent, NewJob, Policy, Recorder, Subscription};
+use postrider::prelude::*;
 // [end shop]
 // [start setup]
-use postrider_testkit::TestDatabase;
+use postrider::testing::Testing;
 // [end setup]
+use postrider_testkit::TestDatabase;
+// [start shop]
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
+// [end shop]
 
-/// Turns `#[tokio::test]` into a plain function with its own runtime, which a scene can call.
-mod tokio {
-    pub(super) use ::tokio::{main as test, runtime, task};
+/// Leaves a function with `#[sqlx::test]` as it is, so that a scene can call it. The real attribute
+/// removes the function from every build but that of `cargo test`.
+mod sqlx {
+    pub(super) use ::sqlx::PgPool;
+    pub(super) use ::tracing::instrument as test;
 }
 
 // [start shop]
-#[derive(serde::Serialize, serde::Deserialize)]
-struct Order {
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
+struct OrderPlaced {
     order: i64,
 }
 
-struct Shop {
-    database: Database,
-    mailer: Mailer,
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "order.remind")]
+struct Remind {
+    order: i64,
 }
 
-impl Shop {
-    fn engine(&self) -> Result<EngineBuilder> {
-        let backoff = Backoff::list([Duration::from_secs(60)])?;
-        let policy = Policy { backoff, ..Policy::default() };
-        let receipts = Subscription::new("receipts", ["order.placed"])?.policy(policy);
-        let for_receipts = self.mailer.clone();
-        let for_jobs = self.mailer.clone();
-
-        Ok(Engine::builder(self.database.clone())
-            .strict(true)
-            .declare(EventType::new("order.placed")?)
-            .subscribe(receipts, move |it| send_receipt(for_receipts.clone(), it))
-            .handle(Kind::named("order.remind")?, move |it| remind(for_jobs.clone(), it)))
-    }
-
-    async fn place_order(&self, order: i64) -> Result<()> {
-        let event = NewEvent::new("order.placed", format!("order:{order}"))?;
-        let job = NewJob::new("order.remind")?.delay(Duration::from_secs(86_400));
-
-        let mut db = self.database.connect().await?;
-        let mut tx = db.transaction().await?;
-        Recorder::default().record(&mut tx, &event.data(&Order { order })?).await?;
-        Recorder::default().enqueue(&mut tx, &job.arguments(&Order { order })?).await?;
-        Ok(tx.commit().await?)
-    }
+async fn place_order(pool: &PgPool, order: i64) -> Result<()> {
+    let mut tx = pool.begin().await?;
+    OrderPlaced { order }.record(&mut tx, format!("order:{order}")).await?;
+    Remind { order }.request().delay(Duration::from_hours(24)).enqueue(&mut tx).await?;
+    Ok(tx.commit().await?)
 }
 
-async fn send_receipt(mailer: Mailer, delivery: Delivery) -> Result<(), HandlerError> {
-    let Order { order } = delivery.event.data()?;
-    Ok(mailer.send(format!("receipt {order}")).await?)
+async fn send_receipt(placed: Delivery<OrderPlaced>, mailer: Mailer) -> Result<()> {
+    mailer.send(format!("receipt {}", placed.data.order)).await
 }
 
-async fn remind(mailer: Mailer, job: Job<Order>) -> Result<(), HandlerError> {
-    Ok(mailer.send(format!("reminder {}", job.arguments.order)).await?)
+async fn remind(job: Job<Remind>, mailer: Mailer) -> Result<()> {
+    mailer.send(format!("reminder {}", job.arguments.order)).await
+}
+
+fn shop(pool: &PgPool, mailer: &Mailer) -> Result<EngineBuilder> {
+    let backoff = Backoff::list([Duration::from_mins(1)])?;
+    Ok(Engine::with_pool(pool)
+        .strict(true)
+        .state(mailer.clone())
+        .event::<OrderPlaced>()
+        .subscription_with("receipts", |it| it.backoff(backoff), send_receipt)
+        .job(remind))
 }
 // [end shop]
 
@@ -95,57 +91,61 @@ impl Mailer {
 }
 
 // [start setup]
-async fn set_up() -> Result<(TestDatabase, Shop, Testing)> {
-    let temporary = TestDatabase::create().await;
-    let database = Database::new(&temporary.url())?;
-    let testing = Testing::new(&database, &Schema::default());
-
-    let shop = Shop { database, mailer: Mailer::fake() };
-    shop.engine()?.migrate_on_start().declare_only().await?;
-    Ok((temporary, shop, testing))
+async fn set_up(pool: &PgPool) -> Result<(Testing, Mailer)> {
+    let testing = Testing::with_pool(pool).await?;
+    let mailer = Mailer::fake();
+    shop(pool, &mailer)?.declare_only().await?;
+    Ok((testing, mailer))
 }
 // [end setup]
 
 // [start time]
-#[tokio::test]
-async fn a_reminder_follows_a_day_after() -> Result<()> {
-    let (temporary, shop, testing) = set_up().await?;
-    shop.place_order(42).await?;
-    let events = testing.recorded(&mut shop.database.connect().await?).await?;
+#[sqlx::test]
+async fn a_reminder_follows_a_day_after(pool: PgPool) -> Result<()> {
+    let (testing, mailer) = set_up(&pool).await?;
+    place_order(&pool, 42).await?;
+    let events = testing.recorded(&mut pool.acquire().await?).await?;
     assert_eq!(events[0].subject, "order:42");
 
-    shop.engine()?.run_due().await?;
-    assert_eq!(shop.mailer.server().sent, ["receipt 42"]);
+    shop(&pool, &mailer)?.run_due().await?;
+    assert_eq!(mailer.server().sent, ["receipt 42"]);
 
-    testing.advance_time(Duration::from_secs(86_400)).await?;
-    shop.engine()?.run_due().await?;
-    assert_eq!(shop.mailer.server().sent, ["receipt 42", "reminder 42"]);
-
-    temporary.drop().await;
+    testing.advance_time(Duration::from_hours(24)).await?;
+    shop(&pool, &mailer)?.run_due().await?;
+    assert_eq!(mailer.server().sent, ["receipt 42", "reminder 42"]);
     Ok(())
 }
 // [end time]
 
 // [start retry]
-#[tokio::test]
-async fn a_receipt_outlasts_an_outage() -> Result<()> {
-    let (temporary, shop, testing) = set_up().await?;
-    shop.place_order(42).await?;
-    shop.mailer.server().is_down = true;
-    assert_eq!(shop.engine()?.run_due().await?.failed, 1);
+#[sqlx::test]
+async fn a_receipt_outlasts_an_outage(pool: PgPool) -> Result<()> {
+    let (testing, mailer) = set_up(&pool).await?;
+    place_order(&pool, 42).await?;
+    mailer.server().is_down = true;
+    assert_eq!(shop(&pool, &mailer)?.run_due().await?.failed, 1);
 
-    shop.mailer.server().is_down = false;
-    testing.advance_time(Duration::from_secs(120)).await?;
-    shop.engine()?.run_due().await?;
-    assert_eq!(shop.mailer.server().sent, ["receipt 42"]);
-
-    temporary.drop().await;
+    mailer.server().is_down = false;
+    testing.advance_time(Duration::from_mins(2)).await?;
+    shop(&pool, &mailer)?.run_due().await?;
+    assert_eq!(mailer.server().sent, ["receipt 42"]);
     Ok(())
 }
 // [end retry]
 
+/// Gives a test the pool of an empty database, as `#[sqlx::test]` does.
+async fn run(test: impl AsyncFnOnce(PgPool) -> Result<()>) -> Result<()> {
+    let database = TestDatabase::create().await;
+    let pool = PgPool::connect(&database.url()).await?;
+    Box::pin(test(pool.clone())).await?;
+
+    pool.close().await;
+    database.drop().await;
+    Ok(())
+}
+
 pub(crate) async fn play(scene: &str) -> Result<()> {
     ensure!(scene == "run-tests", "there is no scene {scene}");
-    tokio::task::spawn_blocking(a_reminder_follows_a_day_after).await??;
-    tokio::task::spawn_blocking(a_receipt_outlasts_an_outage).await?
+    run(a_reminder_follows_a_day_after).await?;
+    run(a_receipt_outlasts_an_outage).await
 }

@@ -1,48 +1,53 @@
 //! The examples of docs/application/timers.md.
 
+// [start declare]
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
+// [end declare]
+use anyhow::bail;
 // [start declare]
 use postrider::admin::Timer;
-use postrider::{Engine, EngineBuilder, HandlerError, Job, Kind};
-use serde::Deserialize;
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
 // [end declare]
 
-use crate::support::database;
+use crate::support::pool;
 
-async fn find_customer(appointment: i64) -> Result<Option<String>> {
-    let db = database()?.connect().await?;
-    let query = "select customer from appointments where id = $1";
-    Ok(db.query_opt(query, &[&appointment]).await?.map(|row| row.get(0)))
+async fn find_customer(pool: &PgPool, appointment: i64) -> Result<Option<String>> {
+    let query = sqlx::query_scalar("select customer from appointments where id = $1");
+    Ok(query.bind(appointment).fetch_optional(pool).await?)
 }
 
 // [start declare]
-#[derive(Deserialize)]
-struct Appointment {
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "appointment.remind")]
+struct Remind {
     id: i64,
 }
 
-async fn remind(job: Job<Appointment>) -> Result<(), HandlerError> {
-    if let Some(customer) = find_customer(job.arguments.id).await? {
+async fn remind(job: Job<Remind>, pool: PgPool) -> Result<()> {
+    if let Some(customer) = find_customer(&pool, job.arguments.id).await? {
         println!("reminding {customer}");
     }
     Ok(())
 }
 
-fn worker() -> Result<EngineBuilder> {
-    let kind = Kind::named("appointment.remind")?;
-    let timer = Timer::new(kind.name(), "appointments", "starts_at")
-        .before(Duration::from_secs(86_400))
+fn worker(pool: &PgPool) -> EngineBuilder {
+    let timer = Timer::new(Remind::KIND, "appointments", "starts_at")
+        .before(Duration::from_hours(24))
         .key("appointment:{id}");
-    Ok(Engine::builder(database()?).strict(true).handle(kind, remind).timer(timer))
+    Engine::with_pool(pool).strict(true).job(remind).timer(timer)
 }
 // [end declare]
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let builder = worker(&pool().await?);
     match scene {
-        "declare" => Ok(worker()?.declare_only().await?),
-        "work" => Ok(worker()?.run_due().await.map(drop)?),
+        "declare" => builder.declare_only().await?,
+        "work" => _ = builder.run_due().await?,
         _ => bail!("there is no scene {scene}"),
     }
+    Ok(())
 }

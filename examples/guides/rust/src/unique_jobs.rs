@@ -3,85 +3,78 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+// [start once]
+use postrider::job::{Enqueued, JobState};
+// [end once]
 // [start declare]
-use postrider::{Engine, EngineBuilder, Job, JobArguments, Kind, Recorder, Unique};
+use postrider::prelude::*;
 use serde::{Deserialize, Serialize};
+use sqlx::PgPool;
 // [end declare]
-use tokio_postgres::Client;
 
-use crate::support::{advance, database};
+use crate::support::{advance, pool};
 
 // [start declare]
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "search.reindex")]
 struct Reindex {
     product: i64,
-}
-
-impl JobArguments for Reindex {
-    const KIND: &'static str = "search.reindex";
 }
 
 async fn reindex(job: Job<Reindex>) {
     println!("indexing product {}", job.arguments.product);
 }
 
-fn worker() -> Result<EngineBuilder> {
-    let kind = Kind::named(Reindex::KIND)?;
-    Ok(Engine::builder(database()?).strict(true).handle(kind, reindex))
+fn worker(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool).strict(true).job(reindex)
 }
 // [end declare]
 
-async fn unique(db: &mut Client) -> Result<()> {
-    worker()?.declare_only().await?;
-    let mut tx = db.transaction().await?;
+async fn unique(pool: &PgPool) -> Result<()> {
+    worker(pool).declare_only().await?;
+    let mut tx = pool.begin().await?;
     // [start unique]
     for product in [7, 7, 8, 7] {
-        let job = Reindex { product }.job()?.unique(Unique::by(["product"]));
-        Recorder::default().enqueue(&mut tx, &job).await?;
+        Reindex { product }.request().unique(Unique::by(["product"])).enqueue(&mut tx).await?;
     }
     // [end unique]
     tx.commit().await?;
 
     // One job at a time keeps the lines of the output in order.
-    worker()?.queue("default", 1).run_due().await?;
+    worker(pool).queue("default", 1).run_due().await?;
     Ok(())
 }
 
-async fn edit(db: &mut Client, product: i64) -> Result<()> {
-    let mut tx = db.transaction().await?;
+async fn edit(pool: &PgPool, product: i64) -> Result<()> {
+    let mut tx = pool.begin().await?;
     // [start debounce]
-    let debounce = Duration::from_secs(5 * 60);
-    let debounce_max = Duration::from_secs(60 * 60);
+    let debounce = Duration::from_mins(5);
+    let debounce_max = Duration::from_hours(1);
     let unique = Unique::by(["product"]).debounce(debounce, debounce_max);
-    let job = Reindex { product }.job()?.unique(unique);
-    Recorder::default().enqueue(&mut tx, &job).await?;
+    Reindex { product }.request().unique(unique).enqueue(&mut tx).await?;
     // [end debounce]
     Ok(tx.commit().await?)
 }
 
-async fn debounce(db: &mut Client) -> Result<()> {
-    edit(db, 7).await?;
-    advance(Duration::from_secs(3 * 60)).await?;
-    edit(db, 7).await?;
-    advance(Duration::from_secs(3 * 60)).await?;
-    assert_eq!(worker()?.run_due().await?.completed, 0);
-    advance(Duration::from_secs(2 * 60)).await?;
-    worker()?.run_due().await?;
+async fn debounce(pool: &PgPool) -> Result<()> {
+    edit(pool, 7).await?;
+    advance(Duration::from_mins(3)).await?;
+    edit(pool, 7).await?;
+    advance(Duration::from_mins(3)).await?;
+    assert_eq!(worker(pool).run_due().await?.completed, 0);
+    advance(Duration::from_mins(2)).await?;
+    worker(pool).run_due().await?;
     Ok(())
 }
 
-async fn once(db: &mut Client) -> Result<()> {
-    // [start once]
-    use postrider::{Enqueued, JobState};
-
-    // [end once]
-    let mut tx = db.transaction().await?;
+async fn once(pool: &PgPool) -> Result<()> {
+    let mut tx = pool.begin().await?;
     // [start once]
     let unique = Unique::by(["product"])
         .in_states([JobState::Pending, JobState::Running, JobState::Completed])
-        .within(Duration::from_secs(60 * 60));
-    let job = Reindex { product: 8 }.job()?.unique(unique);
-    if let Enqueued::Exists(_) = Recorder::default().enqueue(&mut tx, &job).await? {
+        .within(Duration::from_hours(1));
+    let job = Reindex { product: 8 }.request().unique(unique).enqueue(&mut tx).await?;
+    if let Enqueued::Exists(_) = job.enqueued() {
         println!("exists");
     }
     // [end once]
@@ -89,11 +82,11 @@ async fn once(db: &mut Client) -> Result<()> {
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
-    let db = &mut database()?.connect().await?;
+    let pool = &pool().await?;
     match scene {
-        "unique" => unique(db).await,
-        "debounce" => debounce(db).await,
-        "once" => once(db).await,
+        "unique" => unique(pool).await,
+        "debounce" => debounce(pool).await,
+        "once" => once(pool).await,
         _ => bail!("there is no scene {scene}"),
     }
 }

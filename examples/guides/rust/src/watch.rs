@@ -3,16 +3,17 @@
 use anyhow::{Result, bail};
 // [start declare]
 use postrider::admin::{Include, Watch};
-use postrider::{Engine, EventType};
+use postrider::prelude::*;
 // [end declare]
+use sqlx::PgPool;
 
-use crate::support::database;
+use crate::support::pool;
 
-async fn declare() -> Result<()> {
+async fn declare(pool: &PgPool) -> Result<()> {
     // [start declare]
     let watch = Watch::new("orders", "order.changed", "order:{id}");
 
-    Engine::builder(database()?)
+    Engine::with_pool(pool)
         .strict(true)
         .declare(EventType::new("order.changed")?)
         .watch(watch.columns(["state"]).include(Include::New))
@@ -24,7 +25,7 @@ async fn declare() -> Result<()> {
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
     match scene {
-        "declare" => declare().await,
+        "declare" => declare(&pool().await?).await,
         _ => bail!("there is no scene {scene}"),
     }
 }

@@ -2,15 +2,16 @@
 
 use anyhow::{Result, bail};
 // [start declare]
-use postrider::{Engine, EventType, NewEvent, Recorder};
-use serde::Serialize;
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
 // [end declare]
-use tokio_postgres::Client;
+use sqlx::PgPool;
 
-use crate::support::database;
+use crate::support::pool;
 
 // [start declare]
-#[derive(Serialize)]
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
 struct OrderPlaced {
     order: i64,
     amount: i32,
@@ -18,31 +19,30 @@ struct OrderPlaced {
 // [end declare]
 
 // [start record]
-async fn place_order(db: &mut Client, tenant: &str, order: i64, amount: i32) -> Result<()> {
-    let mut tx = db.transaction().await?;
-    let insert = "insert into orders (id, amount) values ($1, $2)";
-    tx.execute(insert, &[&order, &amount]).await?;
+async fn place_order(pool: &PgPool, tenant: &str, order: i64, amount: i32) -> Result<()> {
+    let mut tx = pool.begin().await?;
+    let insert = sqlx::query("insert into orders (id, amount) values ($1, $2)");
+    insert.bind(order).bind(amount).execute(&mut *tx).await?;
 
-    let event = NewEvent::new("order.placed", format!("order:{order}"))?
-        .tenant(tenant)?
-        .data(&OrderPlaced { order, amount })?;
+    let event = OrderPlaced { order, amount }.event(format!("order:{order}"))?.tenant(tenant)?;
     Recorder::default().record(&mut tx, &event).await?;
     Ok(tx.commit().await?)
 }
 // [end record]
 
-async fn declare() -> Result<()> {
+async fn declare(pool: &PgPool) -> Result<()> {
     // [start declare]
-    let placed = EventType::new("order.placed")?.external();
-    Engine::builder(database()?).strict(true).declare(placed).declare_only().await?;
+    let placed = EventType::new(OrderPlaced::TYPE)?.external();
+    Engine::with_pool(pool).strict(true).declare(placed).declare_only().await?;
     // [end declare]
     Ok(())
 }
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
+    let pool = &pool().await?;
     match scene {
-        "declare" => declare().await,
-        "record" => place_order(&mut database()?.connect().await?, "acme", 42, 12).await,
+        "declare" => declare(pool).await,
+        "record" => place_order(pool, "acme", 42, 12).await,
         _ => bail!("there is no scene {scene}"),
     }
 }
