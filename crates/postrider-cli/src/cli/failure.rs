@@ -3,6 +3,7 @@
 //! Messages are written for users, never as debug dumps. Control characters are escaped, because a
 //! message may quote its input.
 
+use std::error::Error as _;
 use std::fmt::Display;
 use std::io::{self, Write as _};
 use std::process::ExitCode;
@@ -182,7 +183,9 @@ impl From<Error> for Failure {
         };
 
         let mut message = error.to_string();
-        if let Some(cause) = std::error::Error::source(&error)
+        // A hint is the first source, and the cause follows it.
+        let mut sources = std::iter::successors(error.source(), |error| (*error).source());
+        if let Some(cause) = sources.nth(usize::from(error.hint().is_some()))
             && let Some(cause) = cause.downcast_ref::<Error>().map(ToString::to_string)
             && !message.contains(&cause)
         {

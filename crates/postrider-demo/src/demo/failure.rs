@@ -4,7 +4,8 @@
 use std::fmt::Display;
 use std::process::ExitCode;
 
-use postrider::{Blame, ErrorKind};
+use postrider::ErrorKind;
+use postrider::error::Blame;
 use postrider_embedded::StartError;
 
 /// An error message with an optional hint and an exit code.
@@ -50,14 +51,14 @@ impl Display for Failure {
 
 /// Formats an error and its causes, joined by colons.
 pub(super) fn chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        text.push_str(": ");
-        text.push_str(&cause.to_string());
-        source = cause.source();
-    }
-    text
+    chain_without(error, None)
+}
+
+/// Like [`chain`], but leaves out a hint, which Postrider's errors have among their sources.
+fn chain_without(error: &dyn std::error::Error, hint: Option<&str>) -> String {
+    let errors = std::iter::successors(Some(error), |error| (*error).source());
+    let texts = errors.map(ToString::to_string).filter(|text| Some(text.as_str()) != hint);
+    texts.collect::<Vec<_>>().join(": ")
 }
 
 impl From<postrider::Error> for Failure {
@@ -71,7 +72,7 @@ impl From<postrider::Error> for Failure {
         // These messages already include their cause.
         let message = match error.kind() {
             ErrorKind::Unreachable | ErrorKind::Configuration => error.to_string(),
-            _ => chain(&error),
+            _ => chain_without(&error, error.hint()),
         };
         Self { message, hint: error.hint().map(str::to_owned), code }
     }
