@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-use postrider::{Consumed, Inbox, Received};
+use postrider::inbox::{Consumed, Inbox, Received};
 use tokio_postgres::{NoTls, Transaction};
 
 type AnyError = Box<dyn Error + Send + Sync>;

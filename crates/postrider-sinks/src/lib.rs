@@ -21,7 +21,8 @@
 //! ```no_run
 //! # #[cfg(feature = "nats")]
 //! # fn example(builder: postrider::EngineBuilder) -> Result<(), postrider::Error> {
-//! use postrider::{EventType, SinkKind, Subscription};
+//! use postrider::prelude::*;
+//! use postrider::sink::SinkKind;
 //!
 //! let settings = [("url", "nats://localhost:4222"), ("subject", "events.{type}")];
 //! let orders = Subscription::new("orders.out", ["order.*"])?.sink(SinkKind::Nats, settings);

@@ -5,12 +5,12 @@
 //! product in a batch, it creates one job, for the latest. The handler therefore reads the current
 //! row instead of the payload, so that one job covers all of those events.
 
-use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider::{Awaited, Database, Delivery, Engine, EventType, HandlerError};
-use postrider::{NewEvent, Recorder, Subscription};
+use anyhow::Context as _;
+use postrider::job::Awaited;
+use postrider::prelude::*;
 use tokio_postgres::Client;
 
 const TABLES: &str = "
@@ -23,53 +23,54 @@ const INDEX: &str = "insert into search_index (product_id, words)
     select id, lower(name) from product where id = $1 for share
     on conflict (product_id) do update set words = excluded.words";
 
-async fn index(client: Arc<Client>, delivery: Delivery) -> Result<(), HandlerError> {
+#[derive(serde::Serialize, serde::Deserialize, TypedEvent)]
+#[event(type = "product.renamed")]
+struct ProductRenamed {}
+
+/// Handles every type of event about a product, so its `Delivery` has no type.
+async fn index(delivery: Delivery, client: Arc<Client>) -> anyhow::Result<()> {
     let id = delivery.event.subject.strip_prefix("product:").unwrap_or_default();
-    let id: i64 = id.parse().map_err(HandlerError::permanent)?;
+    let id: i64 = id.parse().map_err(JobError::permanent)?;
     client.execute(INDEX, &[&id]).await?;
     Ok(())
 }
 
 /// Renames product 1 to each name, in separate transactions, and returns its index entry.
-pub async fn run(url: &str, names: &[&str]) -> Result<String, Box<dyn Error + Send + Sync>> {
+pub async fn run(url: &str, names: &[&str]) -> anyhow::Result<String> {
     let database = Database::new(url)?;
     let mut client = database.connect().await?;
     client.batch_execute(TABLES).await?;
     let for_handlers = Arc::new(database.connect().await?);
     let engine = Engine::builder(database)
         .strict(true)
-        .declare(EventType::new("product.renamed")?)
-        .subscribe(Subscription::new("search.index", ["product.**"])?.coalesce(), move |delivery| {
-            index(Arc::clone(&for_handlers), delivery)
-        })
+        .state(for_handlers)
+        .event::<ProductRenamed>()
+        .subscription_to(Subscription::new("search.index", ["product.**"])?.coalesce(), index)
         .migrate_on_start()
         .start()
         .await?;
 
-    let recorder = Recorder::default();
-    let renamed = NewEvent::new("product.renamed", "product:1")?;
     let rename = "insert into product (id, name) values (1, $1)
         on conflict (id) do update set name = excluded.name";
     let mut last = None;
     for name in names {
         let mut transaction = client.transaction().await?;
         transaction.execute(rename, &[name]).await?;
-        last = Some(recorder.record(&mut transaction, &renamed).await?);
+        last = Some(ProductRenamed {}.record(&mut transaction, "product:1").await?);
         transaction.commit().await?;
     }
 
-    let last = last.ok_or("at least one name is needed")?;
+    let last = last.context("at least one name is needed")?;
     let handled = engine.await_handled(last, "search.index", Duration::from_secs(30)).await?;
     engine.shutdown().await;
-    if handled == Awaited::TimedOut {
-        return Err("the index was not updated within 30 seconds".into());
-    }
+    anyhow::ensure!(handled != Awaited::TimedOut, "the index was not updated within 30 seconds");
+
     let words = "select words from search_index where product_id = 1";
     Ok(client.query_one(words, &[]).await?.get(0))
 }
 
 #[tokio::main]
-async fn main() -> Result<(), Box<dyn Error + Send + Sync>> {
+async fn main() -> anyhow::Result<()> {
     let words =
         run(&std::env::var("DATABASE_URL")?, &["Lamp", "Desk lamp", "Reading LAMP"]).await?;
     println!("the index has: {words}");

@@ -5,10 +5,11 @@
 //! waits until the event is handled, and then reads a balance that includes it. If the wait times
 //! out, the request continues and reports that the balance may be stale.
 
-use std::error::Error;
 use std::time::Duration;
 
-use postrider::{Awaited, Database, Engine, EventType, Handle, NewEvent, Recorder, Subscription};
+use postrider::Handle;
+use postrider::job::Awaited;
+use postrider::prelude::*;
 use tokio_postgres::Client;
 
 const TABLE: &str = "create table if not exists balance (
@@ -16,20 +17,25 @@ const TABLE: &str = "create table if not exists balance (
 const ADD: &str = "insert into balance (account, cents) values ($1, $2)
     on conflict (account) do update set cents = balance.cents + excluded.cents";
 
-#[derive(serde::Serialize, serde::Deserialize)]
-struct Deposit {
+#[derive(serde::Serialize, serde::Deserialize, TypedEvent)]
+#[event(type = "account.deposited")]
+struct Deposited {
     cents: i64,
 }
 
-/// Records a deposit. Returns the balance and whether it is known to include the deposit.
-async fn deposit(
-    engine: &Handle,
-    client: &mut Client,
-    cents: i64,
-) -> Result<(i64, bool), Box<dyn Error + Send + Sync>> {
-    let event = NewEvent::new("account.deposited", "account:1")?.data(&Deposit { cents })?;
+/// Adds a deposit to the balance exactly once. A real service would use a pooled connection.
+async fn add(deposited: Delivery<Deposited>, database: Database) -> anyhow::Result<()> {
+    let mut client = database.connect().await?;
     let mut transaction = client.transaction().await?;
-    let id = Recorder::default().record(&mut transaction, &event).await?;
+    transaction.execute(ADD, &[&deposited.event.subject, &deposited.data.cents]).await?;
+    deposited.complete(&mut transaction).await?;
+    Ok(transaction.commit().await?)
+}
+
+/// Records a deposit. Returns the balance and whether it is known to include the deposit.
+async fn deposit(engine: &Handle, client: &mut Client, cents: i64) -> anyhow::Result<(i64, bool)> {
+    let mut transaction = client.transaction().await?;
+    let id = Deposited { cents }.record(&mut transaction, "account:1").await?;
     transaction.commit().await?; // the relay sees the event only after the commit
 
     let waited = engine.await_handled(id, "balance", Duration::from_secs(10)).await?;
@@ -39,33 +45,25 @@ async fn deposit(
 }
 
 /// Makes each deposit and returns the balance that was read right after it.
-pub async fn run(url: &str, deposits: &[i64]) -> Result<Vec<i64>, Box<dyn Error + Send + Sync>> {
+pub async fn run(url: &str, deposits: &[i64]) -> anyhow::Result<Vec<i64>> {
     let database = Database::new(url)?;
     let mut client = database.connect().await?;
     client.batch_execute(TABLE).await?;
-    let engine = Engine::builder(database)
+    let engine = Engine::builder(database.clone())
         .strict(true)
-        .declare(EventType::new("account.deposited")?)
-        .subscribe_in_transaction(
-            Subscription::new("balance", ["account.deposited"])?,
-            |delivery, transaction| {
-                Box::pin(async move {
-                    let Deposit { cents } = delivery.event.data()?;
-                    transaction.execute(ADD, &[&delivery.event.subject, &cents]).await?;
-                    Ok(None)
-                })
-            },
-        )
-        .queue("default", 2) // each transactional handler holds a connection
+        .state(database)
+        .event::<Deposited>()
+        .subscription("balance", add)
+        .completes_in_transaction()
+        .queue("default", 2) // each handler holds a connection
         .migrate_on_start()
         .start()
         .await?;
+
     let mut balances = Vec::new();
     for cents in deposits {
         let (balance, is_current) = deposit(&engine, &mut client, *cents).await?;
-        if !is_current {
-            return Err("the balance is stale: the handler took over 10 seconds".into());
-        }
+        anyhow::ensure!(is_current, "the balance is stale: the handler took over 10 seconds");
         balances.push(balance);
     }
     engine.shutdown().await;
@@ -73,7 +71,7 @@ pub async fn run(url: &str, deposits: &[i64]) -> Result<Vec<i64>, Box<dyn Error 
 }
 
 #[tokio::main]
-async fn main() -> Result<(), Box<dyn Error + Send + Sync>> {
+async fn main() -> anyhow::Result<()> {
     let balances = run(&std::env::var("DATABASE_URL")?, &[500, 250, -100]).await?;
     println!("the balance after each deposit, in cents: {balances:?}");
     Ok(())

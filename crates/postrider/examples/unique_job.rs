@@ -4,12 +4,10 @@
 //! a document several times. Each save enqueues a refresh that is unique per document. While that
 //! job is pending, later saves reuse it, and it sees all of their changes.
 
-use std::error::Error;
 use std::time::Duration;
 
-use postrider::{
-    Awaited, Database, Engine, Enqueued, HandlerError, Job, JobArguments, Kind, Recorder, Unique,
-};
+use postrider::job::{Awaited, Enqueued};
+use postrider::prelude::*;
 
 const TABLES: &str = "create table if not exists document (id bigint primary key, words text);
     create table if not exists search_index (id bigint primary key, words text)";
@@ -18,59 +16,56 @@ const SAVE: &str = "insert into document values ($1, $2)
 const REFRESH: &str = "insert into search_index select id, words from document where id = $1
     on conflict (id) do update set words = excluded.words";
 
-#[derive(serde::Serialize, serde::Deserialize)]
+#[derive(serde::Serialize, serde::Deserialize, TypedJob)]
+#[job(kind = "search.refresh")]
 struct Refresh {
     document: i64,
 }
 
-impl JobArguments for Refresh {
-    const KIND: &'static str = "search.refresh";
-}
-
 /// Indexes the current document, which may have changed since the job was enqueued.
-async fn refresh(database: Database, job: Job<Refresh>) -> Result<(), HandlerError> {
+async fn refresh(job: Job<Refresh>, database: Database) -> anyhow::Result<()> {
     let client = database.connect().await?;
     client.execute(REFRESH, &[&job.arguments.document]).await?;
     Ok(())
 }
 
 /// Saves each text as document 7 and returns the number of refreshes enqueued.
-pub async fn run(url: &str, texts: &[&str]) -> Result<usize, Box<dyn Error + Send + Sync>> {
+pub async fn run(url: &str, texts: &[&str]) -> anyhow::Result<usize> {
     let database = Database::new(url)?;
     let mut client = database.connect().await?;
     client.batch_execute(TABLES).await?;
-    let for_handler = database.clone();
-    let engine = Engine::builder(database)
+    let engine = Engine::builder(database.clone())
         .strict(true)
-        .handle(Kind::named(Refresh::KIND)?, move |job| refresh(for_handler.clone(), job))
+        .state(database)
+        .job(refresh)
         .migrate_on_start()
         .start()
         .await?;
 
     // A short delay lets several saves share one refresh.
-    let job = Refresh { document: 7 }.job()?.delay(Duration::from_millis(100));
-    let job = job.unique(Unique::by(["document"]));
+    let request = Refresh { document: 7 }.request().delay(Duration::from_millis(100));
+    let request = request.unique(Unique::by(["document"]));
     let mut refreshes = 0;
     let mut last = None;
     for text in texts {
         let mut transaction = client.transaction().await?;
         transaction.execute(SAVE, &[&7_i64, text]).await?;
-        let enqueued = Recorder::default().enqueue(&mut transaction, &job).await?;
+        let job = request.clone().enqueue(&mut transaction).await?;
         transaction.commit().await?;
-        refreshes += usize::from(matches!(enqueued, Enqueued::Inserted(_)));
-        last = Some(enqueued.job_id());
+        refreshes += usize::from(matches!(job.enqueued(), Enqueued::Inserted(_)));
+        last = Some(job.id());
     }
     if let Some(id) = last
         && let Awaited::TimedOut = engine.await_job(id, Duration::from_secs(30)).await?
     {
-        return Err("the index was not refreshed within 30 seconds".into());
+        anyhow::bail!("the index was not refreshed within 30 seconds");
     }
     engine.shutdown().await;
     Ok(refreshes)
 }
 
 #[tokio::main]
-async fn main() -> Result<(), Box<dyn Error + Send + Sync>> {
+async fn main() -> anyhow::Result<()> {
     let texts = ["draft", "second draft", "third draft", "the text"];
     let refreshes = run(&std::env::var("DATABASE_URL")?, &texts).await?;
     println!("{} saves, {refreshes} refreshes: see the table search_index", texts.len());

@@ -2,15 +2,14 @@
 
 mod file;
 
+use postrider::Schema;
 use postrider::admin::Admin;
-use postrider::{Database, Engine, Schema, Subscription};
-use tokio::signal::unix::{SignalKind, signal};
+use postrider::prelude::*;
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let path = std::env::args().nth(1).ok_or("usage: custom-sink FILE")?;
     let database = Database::new(&std::env::var("DATABASE_URL")?)?;
-    let mut terminate = signal(SignalKind::terminate())?;
 
     let file = file::sink_type()?;
     let admin = Admin::connect(&database, &Schema::default()).await?.with_sinks([file.clone()]);
@@ -18,12 +17,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     admin.declare_subscriptions(&[archive]).await?;
     let engine = Engine::builder(database).strict(true).sink(file).start().await?;
 
+    let stop = stop_signal();
     eprintln!("archiving order events until Ctrl-C");
-    let stop = async {
-        tokio::select! {
-            _ = tokio::signal::ctrl_c() => {}
-            _ = terminate.recv() => {}
-        }
-    };
     Ok(engine.run_until(stop).await?)
 }

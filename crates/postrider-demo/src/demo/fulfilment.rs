@@ -5,12 +5,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider::{Database, Delivery, EngineBuilder, HandlerError, Policy, Subscription, Wait};
-use serde_json::Value;
+use postrider::prelude::*;
 use tokio::sync::Mutex;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Transaction};
 use uuid::Uuid;
+
+use super::orders::{OrderPaid, OrderPlaced};
+use super::worker::{AnyError, with_quick_retries};
 
 /// Selects the orders that have a process. `verdict.sql` selects the same.
 const EVERY_TENTH: &str = "$.data.order_id % 10 == 1";
@@ -26,22 +28,20 @@ struct Warehouse {
 }
 
 /// Adds the subscriber with its queue.
-pub(super) fn subscribe(
-    builder: EngineBuilder,
-    database: Database,
-    policy: Policy,
-) -> Result<EngineBuilder, postrider::Error> {
-    let warehouse = Arc::new(Warehouse { database, idle: Mutex::default() });
-    let subscription = Subscription::new("fulfilment", ["order.placed"])?.filter(EVERY_TENTH);
-    let handler = move |delivery| Box::pin(fulfil(Arc::clone(&warehouse), delivery));
-    Ok(builder.queue(policy.queue.clone(), LIMIT).subscribe(subscription.policy(policy), handler))
+pub(super) fn subscribe(builder: EngineBuilder, database: Database) -> EngineBuilder {
+    let options = |it| with_quick_retries(it).queue("fulfilment").filter(EVERY_TENTH);
+    builder
+        .state(Arc::new(Warehouse { database, idle: Mutex::default() }))
+        .queue("fulfilment", LIMIT)
+        .subscription_with("fulfilment", options, fulfil)
 }
 
-async fn fulfil(warehouse: Arc<Warehouse>, placed: Delivery) -> Result<(), HandlerError> {
+async fn fulfil(placed: Delivery<OrderPlaced>, warehouse: Arc<Warehouse>) -> Result<(), AnyError> {
     warehouse.step(&placed, "reserve", None).await?;
-    let payment = Wait::new("order.paid", placed.event.subject.clone(), PAYMENT_TIMEOUT);
-    match placed.steps().wait("payment", payment).await? {
-        Some(paid) => warehouse.step(&placed, "pack", Some(paid.id)).await,
+
+    let payment = Wait::of::<OrderPaid>(&placed.event.subject, PAYMENT_TIMEOUT);
+    match placed.workflow().wait("payment", payment).await? {
+        Some(paid) => warehouse.step(&placed, "pack", Some(paid.event.id)).await,
         None => warehouse.step(&placed, "release", None).await,
     }
 }
@@ -49,20 +49,20 @@ async fn fulfil(warehouse: Arc<Warehouse>, placed: Delivery) -> Result<(), Handl
 impl Warehouse {
     async fn step(
         &self,
-        placed: &Delivery,
-        name: &'static str,
+        placed: &Delivery<OrderPlaced>,
+        name: &str,
         payment: Option<Uuid>,
-    ) -> Result<(), HandlerError> {
-        let order = placed.event.data::<Value>()?["order_id"].as_i64().ok_or("no order_id")?;
-
+    ) -> Result<(), AnyError> {
         let idle = self.idle.lock().await.pop();
         let mut client = match idle {
             Some(client) => client,
             None => self.database.connect().await?,
         };
 
+        let order = placed.data.order_id;
+        let steps = placed.workflow();
         let mut tx = client.transaction().await?;
-        placed.steps().run_in(name, &mut tx, |tx| Box::pin(log(tx, order, name, payment))).await?;
+        steps.run_in(name, &mut tx, async |tx| log(tx, order, name, payment).await).await?;
         tx.commit().await?;
         self.idle.lock().await.push(client);
         Ok(())
@@ -74,7 +74,7 @@ async fn log(
     order: i64,
     step: &str,
     payment: Option<Uuid>,
-) -> Result<(), HandlerError> {
+) -> Result<(), tokio_postgres::Error> {
     let sql = include_str!("sql/stock_insert.sql");
     transaction
         .execute_typed(sql, &[(&order, Type::INT8), (&step, Type::TEXT), (&payment, Type::UUID)])

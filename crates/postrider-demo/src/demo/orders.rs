@@ -2,9 +2,26 @@
 //!
 //! An order is in at most one open plan, and each event increments its revision.
 
-use postrider::EventType;
+use postrider::error::Invalid;
+use postrider::prelude::*;
+use serde::{Deserialize, Serialize};
 
 use super::rng::Rng;
+
+/// What the subscribers read of the event that an order begins with.
+#[derive(Debug, Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
+pub(super) struct OrderPlaced {
+    pub(super) order_id: i64,
+}
+
+/// What the subscribers read of a payment.
+#[derive(Debug, Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.paid")]
+pub(super) struct OrderPaid {
+    pub(super) order_id: i64,
+    pub(super) amount_cents: i64,
+}
 
 /// The status of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,8 +46,8 @@ impl Status {
     /// Returns the type of the event that moves an order into this status.
     pub(super) fn event_type(self) -> &'static str {
         match self {
-            Self::Placed => "order.placed",
-            Self::Paid => "order.paid",
+            Self::Placed => OrderPlaced::TYPE,
+            Self::Paid => OrderPaid::TYPE,
             Self::Cancelled => "order.cancelled",
             Self::Shipped => "order.shipped",
         }
@@ -39,8 +56,8 @@ impl Status {
 
 /// The shop's event types and their descriptions.
 const EVENT_TYPES: [(&str, &str); 5] = [
-    ("order.placed", "A customer placed an order."),
-    ("order.paid", "An order was paid."),
+    (OrderPlaced::TYPE, "A customer placed an order."),
+    (OrderPaid::TYPE, "An order was paid."),
     ("order.cancelled", "An order was cancelled before it was paid."),
     ("order.shipped", "A paid order was shipped."),
     (ROW_CHANGED, "An order's row changed. Recorded automatically by a trigger."),
@@ -48,7 +65,7 @@ const EVENT_TYPES: [(&str, &str); 5] = [
 
 /// Returns the declarations of the shop's event types. All are external, because partners receive
 /// the row changes too.
-pub(super) fn declared_types() -> Result<Vec<EventType>, postrider::Invalid> {
+pub(super) fn declared_types() -> Result<Vec<EventType>, Invalid> {
     let declared = EVENT_TYPES
         .into_iter()
         .map(|(name, description)| Ok(EventType::new(name)?.description(description).external()));

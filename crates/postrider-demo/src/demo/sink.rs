@@ -4,12 +4,14 @@
 //! can compare rows.
 
 use postrider::admin::Admin;
-use postrider::{Backoff, Error, MasterKeys, Policy, Subscription};
+use postrider::database::MasterKeys;
+use postrider::{Error, Subscription};
 
 use super::args::Args;
 use super::db::DemoDb;
 use super::failure::Failure;
 use super::view::View;
+use super::worker::with_quick_retries;
 use crate::broker::Broker;
 
 /// The subscription name, also hard-coded in `verdict.sql`.
@@ -31,9 +33,7 @@ pub(super) async fn subscribe(
     db: &DemoDb,
     view: &View,
 ) -> Result<(), Failure> {
-    let backoff = Backoff::Exponential { base_ms: 100, max_ms: 2_000 };
-    let policy = Policy { max_attempts: 50, backoff, ..Policy::default() };
-    let new = Subscription::new(NAME, ["order.*"]).map_err(Error::from)?.policy(policy);
+    let new = with_quick_retries(Subscription::new(NAME, ["order.*"]).map_err(Error::from)?);
     let new = new.sink(broker.sink.kind, broker.trial.settings());
 
     let admin = Admin::connect(&db.database("setup"), &db.schema()).await?;

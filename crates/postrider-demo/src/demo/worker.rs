@@ -8,10 +8,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use postrider::{
-    Backoff, Batch, Database, Delivery, Engine, EngineBuilder, HandlerError, Policy, Schema,
-    SinkKind, Subscription,
-};
+use postrider::Schema;
+use postrider::prelude::*;
+use postrider::sink::SinkKind;
 use serde::Deserialize;
 use tokio::io::AsyncReadExt as _;
 use tokio_postgres::types::Type;
@@ -19,7 +18,7 @@ use tokio_postgres::{Client, Statement};
 
 use super::db::ENGINE_SCHEMA;
 use super::failure::Failure;
-use super::orders::{ROW_CHANGED, declared_types};
+use super::orders::{OrderPaid, ROW_CHANGED, declared_types};
 use super::rng::{Rng, stream_of};
 use super::{fulfilment, partners};
 
@@ -43,13 +42,12 @@ const AUDIT_LIMIT: usize = 400;
 const POOL: usize = 8 + BILLING_LIMIT;
 /// The percentage of audits that fail because the archive is busy.
 const BUSY_PERCENT: u64 = 5;
+/// The default log filter. The demo shows a worker's last lines when it ends unexpectedly, and the
+/// audits that fail on purpose would crowd out the reason.
+const LOGGED: &str = "warn,postrider::engine::consume::failure=off";
 
-/// The payload of the shop's events.
-#[derive(Debug, Deserialize)]
-struct OrderEvent {
-    order_id: i64,
-    amount_cents: i64,
-}
+/// The error of a handler that can fail in several ways.
+pub(super) type AnyError = Box<dyn std::error::Error + Send + Sync>;
 
 /// The payload of the watched table's events.
 #[derive(Debug, Deserialize)]
@@ -106,9 +104,8 @@ impl Shop {
 
 /// Runs the worker named `name` until standard input ends.
 pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failure> {
-    // Warnings only: the demo shows them when a worker ends unexpectedly.
     let filter = tracing_subscriber::EnvFilter::try_from_default_env()
-        .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new("warn"));
+        .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new(LOGGED));
     let _ = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(std::io::stderr)
@@ -136,7 +133,7 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
     if let Ok(key) = std::env::var(MASTER_KEY) {
         builder = builder.webhooks(partners::webhooks(&key)?);
     }
-    builder = fulfilment::subscribe(builder, database, policy("fulfilment"))?;
+    builder = fulfilment::subscribe(builder, database);
 
     let engine = subscribe(builder, &shop)?.start().await?;
     println!("{READY}");
@@ -160,34 +157,30 @@ async fn wait_for_stop(shop: &Shop) -> bool {
 
 /// Adds the three subscribers with their queues.
 fn subscribe(builder: EngineBuilder, shop: &Arc<Shop>) -> Result<EngineBuilder, postrider::Error> {
-    let for_search = shop.clone();
-    let for_billing = shop.clone();
-    let for_audit = shop.clone();
+    let subscription = |name: &str, types: &str, queue: &str| {
+        Subscription::new(name, [types]).map(|it| with_quick_retries(it).queue(queue))
+    };
+    let search = subscription("search.index", ROW_CHANGED, "search")?;
+    let billing = subscription("billing.ledger", OrderPaid::TYPE, "billing")?;
     // Audits fail often. Retry quickly, because the user is watching.
-    let waits = [100, 300, 1000].map(Duration::from_millis);
-    let patient = Policy { backoff: Backoff::list(waits)?, ..policy("audit") };
-    let search = Subscription::new("search.index", [ROW_CHANGED])?.coalesce().batch(SEARCH_BATCH);
-    let billing = Subscription::new("billing.ledger", ["order.paid"])?;
-    let audit = Subscription::new("audit", ["order.*"])?;
+    let waits = Backoff::list([100, 300, 1000].map(Duration::from_millis))?;
+    let audit = subscription("audit", "order.*", "audit")?.backoff(waits);
+    let for_billing = Arc::clone(shop);
 
     Ok(builder
+        .state(Arc::clone(shop))
         .queue("search", SEARCH_LIMIT)
         .queue("billing", BILLING_LIMIT)
         .queue("audit", AUDIT_LIMIT)
-        .subscribe_batch(search.policy(policy("search")), move |batch| {
-            index(for_search.clone(), batch)
+        .subscription_to(search.coalesce().batch(SEARCH_BATCH), index)
+        .subscribe_in_transaction(billing, move |delivery, transaction| {
+            let shop = Arc::clone(&for_billing);
+            Box::pin(async move {
+                book(&shop, &delivery, transaction).await?;
+                Ok(None)
+            })
         })
-        .subscribe_in_transaction(
-            billing.policy(policy("billing")),
-            move |delivery, transaction| {
-                let shop = for_billing.clone();
-                Box::pin(async move {
-                    book(&shop, &delivery, transaction).await?;
-                    Ok(None)
-                })
-            },
-        )
-        .subscribe(audit.policy(patient), move |delivery| audit_event(for_audit.clone(), delivery)))
+        .subscription_to(audit, audit_event))
 }
 
 /// Writes a payment into the ledger, in the transaction that completes its job.
@@ -195,12 +188,12 @@ async fn book(
     shop: &Shop,
     delivery: &Delivery,
     transaction: &tokio_postgres::Transaction<'_>,
-) -> Result<(), HandlerError> {
-    let event: OrderEvent = delivery.event.data()?;
+) -> Result<(), AnyError> {
+    let paid: OrderPaid = delivery.event.data()?;
     let values: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 4] = [
-        (&event.order_id, Type::INT8),
+        (&paid.order_id, Type::INT8),
         (&delivery.event.id, Type::UUID),
-        (&event.amount_cents, Type::INT8),
+        (&paid.amount_cents, Type::INT8),
         (&shop.worker, Type::TEXT),
     ];
 
@@ -208,15 +201,14 @@ async fn book(
     Ok(())
 }
 
-/// Returns a policy that uses `queue` and retries within seconds.
-fn policy(queue: &str) -> Policy {
-    let backoff = Backoff::Exponential { base_ms: 100, max_ms: 2_000 };
-    Policy { queue: queue.into(), max_attempts: 50, backoff, ..Policy::default() }
+/// Lets a subscription retry within seconds.
+pub(super) fn with_quick_retries(subscription: Subscription) -> Subscription {
+    subscription.max_attempts(50).backoff(Backoff::Exponential { base_ms: 100, max_ms: 2_000 })
 }
 
 /// Indexes the current state of a batch's orders. The subscription coalesces, so an event only
 /// signals a change.
-async fn index(shop: Arc<Shop>, batch: Batch) -> Result<(), HandlerError> {
+async fn index(batch: Batch, shop: Arc<Shop>) -> Result<(), tokio_postgres::Error> {
     let mut orders = Vec::new();
     for (at, delivery) in batch.deliveries().iter().enumerate() {
         match delivery.event.data::<RowChange>() {
@@ -231,7 +223,7 @@ async fn index(shop: Arc<Shop>, batch: Batch) -> Result<(), HandlerError> {
 }
 
 /// Simulates a slow archive that is sometimes busy, and logs every attempt.
-async fn audit_event(shop: Arc<Shop>, delivery: Delivery) -> Result<(), HandlerError> {
+async fn audit_event(delivery: Delivery, shop: Arc<Shop>) -> Result<(), AnyError> {
     let what =
         format!("{} {} {}", delivery.event.subject, delivery.event.event_type, delivery.attempt);
     let mut rng = Rng::new(shop.seed, stream_of(&what));
