@@ -4,10 +4,9 @@
 //! producer's role may only execute Postrider's functions.
 
 use anyhow::Result;
-use postrider::{
-    Database, Delivery, Engine, EngineBuilder, EventType, HandlerError, Job, Kind, NewEvent,
-    NewJob, Recorder, Subscription,
-};
+use postrider::handler::HandlerError;
+use postrider::job::NewJob;
+use postrider::prelude::*;
 use postrider_compare::{
     Connection, FETCH, FETCHES, Order, System, handle, has_argument, serve, spawn_worker,
     subscribers, uses_defaults,
