@@ -163,7 +163,7 @@ impl PartialEq for Subscription {
 
 impl Subscription {
     /// Describes a subscription, which gets one job, called a delivery, for each event whose type
-    /// matches one of `globs`. Pass it with its handler to `EngineBuilder::subscribe`, or to
+    /// matches one of `globs`. Pass it with its handler to `EngineBuilder::subscription_to`, or to
     /// `EngineBuilder::forward` if it has a [sink](Self::sink()).
     ///
     /// In a glob, `*` matches one segment and `**` any number. So `order.*` matches `order.placed`,

@@ -253,6 +253,15 @@ impl Admin {
         Ok(Self::of_engine(store))
     }
 
+    /// Connects to the database of an sqlx pool, with connections of its own.
+    ///
+    /// # Errors
+    /// See [`Admin::connect`].
+    #[cfg(feature = "sqlx")]
+    pub async fn with_pool(pool: &sqlx::PgPool) -> Result<Self, Error> {
+        Self::connect(&Database::try_from(pool)?, &Schema::default()).await
+    }
+
     /// Registers sink types. A subscription with a sink can only be created if the sink type is
     /// registered, because its settings must be validated.
     #[must_use]

@@ -38,7 +38,7 @@ pub use consume::pull::{
 pub use consume::{
     AnyEvents, AwaitedEvent, Batch, Branches, ChildResults, Children, Delivery, FailedAttempt,
     HandlerCall, HandlerEnd, HandlerFn, HandlerResult, IntoWait, Job, JobLogWriter, Parameters,
-    Race, Steps, TypedWait, Winner, Workflow,
+    Race, SendWork, Steps, TypedWait, Winner, Workflow,
 };
 pub use lifecycle::{Handle, stop_signal};
 pub use observer::Observer;

@@ -30,7 +30,7 @@ const LAST_CHECK_WITHIN: Duration = Duration::from_secs(10);
 /// such as a web server. It needs only the privileges of a producer.
 ///
 /// Create one and clone it. Clones share one connection, which is open only while it is in use.
-/// Inside a handler, use [`Steps::call`](crate::Steps::call) instead, which frees the worker
+/// Inside a handler, use [`Workflow::call`](crate::Workflow::call) instead, which frees the worker
 /// meanwhile.
 ///
 /// ```no_run
@@ -60,6 +60,18 @@ impl Follower {
     #[must_use]
     pub fn new(database: &Database, schema: &Schema) -> Self {
         Self::start(Checker::new(database, schema, Reach::NamedJobs))
+    }
+
+    /// Starts a follower on the database of an sqlx pool, with connections of its own.
+    ///
+    /// # Errors
+    /// If the pool's options cannot be used, as with TLS in a build without the feature `tls`.
+    ///
+    /// # Panics
+    /// Outside a Tokio runtime.
+    #[cfg(feature = "sqlx")]
+    pub fn with_pool(pool: &sqlx::PgPool) -> Result<Self, Error> {
+        Ok(Self::new(&Database::try_from(pool)?, &Schema::default()))
     }
 
     /// Starts a follower that finds any job by its id alone. It needs to read the tables, and

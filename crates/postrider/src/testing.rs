@@ -5,7 +5,8 @@
 //! handlers, and [`Testing::advance_time`] instead of sleeping.
 //!
 //! Write one function that returns the application's builder, here `shop`, and use it both in
-//! `main` and in tests. Handlers see only what the test has committed.
+//! `main` and in tests. Handlers see only what the test has committed. In a `#[sqlx::test]`, begin
+//! with `Testing::with_pool`.
 //!
 //! ```no_run
 //! # async fn example(url: &str, shop: impl Fn(postrider::Database) -> postrider::EngineBuilder)

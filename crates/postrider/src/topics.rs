@@ -42,7 +42,8 @@ pub mod workflow {
 
     #[cfg(feature = "engine")]
     pub use crate::engine::{
-        AwaitedEvent, Branches, ChildResults, Children, IntoWait, Race, Steps, TypedWait, Winner,
+        AwaitedEvent, Branches, ChildResults, Children, IntoWait, Race, SendWork, Steps, TypedWait,
+        Winner,
     };
     #[cfg(feature = "engine")]
     pub use crate::model::step_failure::StepFailed;

@@ -35,7 +35,7 @@ const COLUMNS_HINT: &str = "return `name`, and either `url` or some of `host`, `
 ///
 /// let engine = Engine::builder(main)
 ///     .fleet(Fleet::file("fleet.txt"))
-///     .subscribe(Subscription::new("mail", ["order.*"])?, async |delivery: Delivery| {
+///     .subscription_to(Subscription::new("mail", ["order.*"])?, async |delivery: Delivery| {
 ///         println!("{} in {:?}", delivery.event.subject, delivery.database());
 ///     })
 ///     .start()

@@ -333,11 +333,11 @@ impl EngineBuilder {
     /// effect.
     ///
     /// ```no_run
-    /// # use postrider::{Delivery, HandlerError, Subscription};
-    /// # async fn book(_: Delivery) -> Result<(), HandlerError> { Ok(()) }
+    /// # use postrider::{Delivery, Subscription};
+    /// # async fn book(_: Delivery) {}
     /// # fn example(builder: postrider::EngineBuilder) -> Result<(), postrider::Error> {
     /// let ledger = Subscription::new("billing.ledger", ["order.paid"])?;
-    /// builder.subscribe(ledger, book).completes_in_transaction();
+    /// builder.subscription_to(ledger, book).completes_in_transaction();
     /// # Ok(())
     /// # }
     /// ```
@@ -452,7 +452,7 @@ impl EngineBuilder {
     /// #[job(kind = "report.build")]
     /// struct Report;
     ///
-    /// let nightly = Periodic::new("report.nightly", Report::KIND, "30 2 * * *")?;
+    /// let nightly = Periodic::of(&Report, "report.nightly", "30 2 * * *")?;
     /// builder
     ///     .job(async |job: Job<Report>| println!("the report of {:?}", job.tick_at))
     ///     .periodic(nightly.time_zone("Europe/Berlin")?);

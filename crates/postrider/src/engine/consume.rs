@@ -84,4 +84,4 @@ pub(super) use stream::{LocalOwner, Owner};
 pub(super) use supervisor::SupervisorContext;
 pub(super) use task::STOP_GRACE;
 pub use typed_wait::{AwaitedEvent, IntoWait, TypedWait};
-pub use workflow::Workflow;
+pub use workflow::{SendWork, Workflow};

@@ -415,10 +415,15 @@ impl Handle {
 /// Resolves at Ctrl-C, or at the signal with which a container or a service is stopped. Pass it to
 /// [`Handle::run_until`], or to your server.
 ///
+/// It catches the signals from this call on, so call it before a start that must not be cut off.
+///
 /// # Panics
-/// If the runtime has no I/O driver, or the signals cannot be caught.
-pub async fn stop_signal() {
-    StopSignals::new().expect("the signals to stop can be caught").next().await;
+/// Outside a Tokio runtime with an I/O driver, or if the signals cannot be caught.
+pub fn stop_signal() -> impl Future<Output = ()> + Send + 'static {
+    let mut signals = StopSignals::new().expect("the signals to stop can be caught");
+    async move {
+        signals.next().await;
+    }
 }
 
 impl fmt::Debug for Handle {

@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 /// What a step ended with: the JSON of its result, or its failure.
 pub(crate) type StepResult = Result<Box<RawValue>, StepFailed>;
 
-/// The attempts and the timeout of a step; see [`crate::Steps::run_with`].
+/// The attempts and the timeout of a step; see [`crate::Workflow::run_with`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct StepOptions {
     pub(crate) max_attempts: Option<i32>,

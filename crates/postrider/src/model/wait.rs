@@ -12,17 +12,17 @@ use uuid::Uuid;
 /// The most types and globs of one wait.
 const TYPES_MAX: usize = 20;
 
-/// The events that [`crate::Steps::wait`] and [`crate::Steps::wait_until`] wait for, and for how
-/// long.
+/// The events that [`crate::Workflow::wait`] and [`crate::Workflow::wait_until`] wait for, and for
+/// how long.
 ///
 /// ```no_run
 /// # use std::time::Duration;
-/// # use postrider::{HandlerError, Job, Wait};
-/// # async fn example(job: Job<i64>) -> Result<(), HandlerError> {
+/// # use postrider::{Job, JobError, Wait};
+/// # async fn example(job: Job<i64>) -> Result<(), JobError> {
 /// let expense = format!("expense:{}", job.arguments);
 /// let week = Duration::from_secs(7 * 24 * 60 * 60);
 /// let answer = Wait::any_of(["expense.approved", "expense.rejected"], expense, week);
-/// match job.steps().wait("answer", answer).await? {
+/// match job.workflow().wait("answer", answer).await? {
 ///     Some(event) => println!("the answer is {}", event.event_type),
 ///     None => println!("nobody has answered"),
 /// }

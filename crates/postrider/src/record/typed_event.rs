@@ -49,6 +49,10 @@ pub trait TypedEvent: Serialize {
 }
 
 /// What you can do with a [`TypedEvent`] that can be deserialized too. Every such type has it.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not the payload of an event type",
+    note = "add `#[derive(Serialize, Deserialize, TypedEvent)]` and `#[event(type = \"…\")]` to it"
+)]
 pub trait EventPayload: TypedEvent + DeserializeOwned + Send + Sync + 'static {
     /// Creates an event about `subject` with this payload. Give it a tenant, a key or headers, and
     /// pass it to [`Recorder::record`].

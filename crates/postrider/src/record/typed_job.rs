@@ -9,7 +9,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use time::OffsetDateTime;
 
-use super::{Enqueued, JobArguments, JobRef, JobRequest, Recorder, Transaction};
+use super::{Enqueued, JobArguments, JobRef, JobRequest, NewSchedule, Recorder, Transaction};
 use crate::Error;
 
 /// The arguments of one job kind. The type gives the kind's name and the type of its output, so the
@@ -120,6 +120,36 @@ impl Recorder {
         let request = request?;
         let enqueued = self.enqueue_request(transaction, &request).await?;
         Ok(JobHandle { enqueued, tenant: request.job.tenant, arguments: PhantomData })
+    }
+}
+
+impl NewSchedule {
+    /// Describes `job` for `key` at each tick of `cron`, in UTC; see [`NewSchedule::new`].
+    ///
+    /// # Errors
+    /// [`Invalid`] for arguments that the handler would not get as they are.
+    pub fn of<A: TypedJob>(
+        job: &A,
+        key: impl Into<String>,
+        cron: impl Into<String>,
+    ) -> Result<Self, Invalid> {
+        Self::new(A::KIND, key, cron)?.arguments(&job.request().request?.job.arguments)
+    }
+}
+
+#[cfg(feature = "engine")]
+impl crate::Periodic {
+    /// Describes `job` at each tick of `cron`, in UTC. `name` identifies the declaration.
+    ///
+    /// # Errors
+    /// [`Invalid`] for an invalid name or expression, or for arguments that the handler would not
+    /// get as they are.
+    pub fn of<A: TypedJob>(
+        job: &A,
+        name: impl Into<String>,
+        cron: impl Into<String>,
+    ) -> Result<Self, Invalid> {
+        Self::new(name, A::KIND, cron)?.arguments(&job.request().request?.job.arguments)
     }
 }
 

@@ -14,7 +14,7 @@ impl EngineBuilder {
     /// use postrider::{Delivery, Subscription, admin::Since};
     ///
     /// let engine = builder
-    ///     .subscribe(Subscription::new("billing", ["order.*"])?, async |_: Delivery| ())
+    ///     .subscription_to(Subscription::new("billing", ["order.*"])?, async |_: Delivery| ())
     ///     .backfill(Since::Beginning)
     ///     .start()
     ///     .await?;

@@ -87,11 +87,18 @@ impl EngineBuilder {
     }
 
     /// Declares the event type of a payload at start, so that events of it can be recorded. Do this
-    /// only in the service that owns the type. For options, call [`declare`](Self::declare).
+    /// only in the service that owns the type.
     #[must_use]
     pub fn event<E: TypedEvent>(self) -> Self {
-        match EventType::new(E::TYPE) {
-            Ok(event_type) => self.declare(event_type),
+        self.event_with::<E>(|event_type| event_type)
+    }
+
+    /// Like [`event`](Self::event), with options such as `EventType::external`.
+    #[must_use]
+    pub fn event_with<E: TypedEvent>(self, options: impl FnOnce(EventType) -> EventType) -> Self {
+        match EventType::new(E::TYPE).map(options) {
+            Ok(event_type) if event_type.name.as_str() == E::TYPE => self.declare(event_type),
+            Ok(_) => self.refuse(replaced(E::TYPE)),
             Err(invalid) => self.refuse(Error::from(invalid).prefixed(type_name::<E>())),
         }
     }

@@ -11,12 +11,12 @@ use crate::engine::settle::AttemptEnd;
 use crate::{Error, JobLease, Recorder, Transaction};
 
 /// The deliveries of one call of a batch handler; see
-/// [`EngineBuilder::subscribe_batch`](crate::EngineBuilder::subscribe_batch).
+/// [`EngineBuilder::subscription_to`](crate::EngineBuilder::subscription_to).
 ///
 /// The handler's result applies to every delivery that it has not [failed](Batch::fail) or
 /// [snoozed](Batch::snooze). If it returns an error and the call had several deliveries, no attempt
 /// is counted, and each then gets a call of its own. While your receiver is down, return
-/// [`Outcome::Snooze`] instead.
+/// [`JobError::snooze`](crate::JobError::snooze) instead.
 #[derive(Debug, Clone)]
 pub struct Batch {
     pub(super) deliveries: Vec<Delivery>,

@@ -28,12 +28,12 @@ impl Workflow {
     ///
     /// ```no_run
     /// # use std::time::Duration;
-    /// # use postrider::{HandlerError, prelude::*};
+    /// # use postrider::prelude::*;
     /// # #[derive(serde::Serialize, serde::Deserialize, TypedJob)]
     /// # #[job(kind = "carrier.quote", output = u32)]
     /// # struct Quote {}
-    /// # async fn example(steps: &Workflow, quote: Quote) -> Result<(), HandlerError> {
-    /// let quoted = async { Ok::<_, HandlerError>(steps.call("quote", quote).await??) };
+    /// # async fn example(steps: &Workflow, quote: Quote) -> anyhow::Result<()> {
+    /// let quoted = async { anyhow::Ok(steps.call("quote", quote).await??) };
     /// let listed = async { steps.sleep("patience", Duration::from_secs(60)).await.map(|()| 100) };
     /// let price = steps.race("price").branch("quoted", quoted).branch("listed", listed).await?;
     /// println!("{} costs {}", price.branch, price.value);

@@ -9,7 +9,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use futures_util::TryFutureExt as _;
+use futures_util::{FutureExt as _, TryFutureExt as _};
 use postrider_core::{Event, HandlerError, JobError, Suspended, check_round_trip, exact_json};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -219,14 +219,19 @@ impl Workflow {
     ///
     /// # Errors
     /// See [`Workflow::run`]. Roll the transaction back.
-    pub async fn run_in<X: Transaction, T: Serialize + DeserializeOwned, E: Into<HandlerError>>(
+    pub fn run_in<X, T, E, F>(
         &self,
         name: &str,
         transaction: &mut X,
-        work: impl AsyncFnOnce(&mut X) -> Result<T, E>,
-    ) -> Result<T, JobError> {
-        let ended = self.run_step_in(name, None, transaction, work).await;
-        Ok(flatten(ended)?)
+        work: F,
+    ) -> impl Future<Output = Result<T, JobError>> + Send
+    where
+        X: Transaction,
+        T: Serialize + DeserializeOwned + Send,
+        E: Into<HandlerError> + Send,
+        F: AsyncFnOnce(&mut X) -> Result<T, E> + for<'a> SendWork<'a, X, Result<T, E>>,
+    {
+        self.run_step_in(name, None, transaction, work).map(|ended| Ok(flatten(ended)?))
     }
 
     /// Like [`Workflow::run_in`], for a step with attempts of its own; see [`Workflow::run_with`].
@@ -234,18 +239,20 @@ impl Workflow {
     ///
     /// # Errors
     /// See [`Workflow::run_with`]. Roll the transaction back.
-    pub async fn run_in_with<
-        X: Transaction,
-        T: Serialize + DeserializeOwned,
-        E: Into<HandlerError>,
-    >(
+    pub fn run_in_with<X, T, E, F>(
         &self,
         name: &str,
         options: StepOptions,
         transaction: &mut X,
-        work: impl AsyncFnOnce(&mut X) -> Result<T, E>,
-    ) -> Result<Result<T, StepFailed>, JobError> {
-        Ok(self.run_step_in(name, Some(options), transaction, work).await?)
+        work: F,
+    ) -> impl Future<Output = Result<Result<T, StepFailed>, JobError>> + Send
+    where
+        X: Transaction,
+        T: Serialize + DeserializeOwned + Send,
+        E: Into<HandlerError> + Send,
+        F: AsyncFnOnce(&mut X) -> Result<T, E> + for<'a> SendWork<'a, X, Result<T, E>>,
+    {
+        self.run_step_in(name, Some(options), transaction, work).err_into()
     }
 
     async fn run_step_in<X: Transaction, T: Serialize + DeserializeOwned, E: Into<HandlerError>>(
@@ -253,7 +260,7 @@ impl Workflow {
         name: &str,
         options: Option<StepOptions>,
         transaction: &mut X,
-        work: impl AsyncFnOnce(&mut X) -> Result<T, E>,
+        work: impl for<'a> SendWork<'a, X, Result<T, E>>,
     ) -> Result<Result<T, StepFailed>, HandlerError> {
         let mut call = self.calls.open(name);
         if let Some(stored) = call.begin(Work::Step(options)).await? {
@@ -261,7 +268,7 @@ impl Workflow {
         }
 
         let began = Instant::now();
-        let written = match call.work(pin!(work(transaction))).await {
+        let written = match call.work(pin!(work.begin(transaction))).await {
             Ok(value) => Ok(self.write(name, &value, OnChange::Refuse)?),
             Err(error) => Err(error.into()),
         };
@@ -481,6 +488,25 @@ impl Workflow {
 impl fmt::Debug for Workflow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Workflow").finish_non_exhaustive()
+    }
+}
+
+/// An async closure that takes a transaction `X`, and that is `Send`, like its future.
+///
+/// From `AsyncFnOnce` alone, the compiler cannot prove that a handler which awaits the closure is
+/// `Send`. `Implied` limits `'a` to the time for which `X` lives.
+pub trait SendWork<'a, X, Output, Implied = &'a X>: Send {
+    /// Calls the closure.
+    fn begin(self, transaction: &'a mut X) -> impl Future<Output = Output> + Send;
+}
+
+impl<'a, X, F, Fut, Output> SendWork<'a, X, Output> for F
+where
+    F: FnOnce(&'a mut X) -> Fut + Send,
+    Fut: Future<Output = Output> + Send,
+{
+    fn begin(self, transaction: &'a mut X) -> impl Future<Output = Output> + Send {
+        self(transaction)
     }
 }
 

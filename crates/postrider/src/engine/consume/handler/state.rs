@@ -72,10 +72,6 @@ impl<'a> Supply<'a> {
 }
 
 /// The type of a handler's parameter.
-#[diagnostic::on_unimplemented(
-    message = "`{Self}` cannot be the state of a handler",
-    note = "state is cloned for each call, so it is `Clone`, `Send` and `Sync`; wrap it in an `Arc`"
-)]
 pub(crate) trait Supplied: Sized {
     fn need() -> Need;
 
