@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 // [start result]
-use postrider::Schema;
 use postrider::job::OutputError;
 // [end result]
 // [start declare]
@@ -51,7 +50,7 @@ async fn request_report(pool: &PgPool, year: i32) -> Result<JobHandle<Sales>> {
 
 // [start result]
 fn follower(pool: &PgPool) -> Result<Follower> {
-    Ok(Follower::new(&Database::try_from(pool)?, &Schema::default()))
+    Ok(Follower::with_pool(pool)?)
 }
 
 async fn await_report(follower: &Follower, job: &JobHandle<Sales>) -> Result<String> {

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 // [start follow]
-use postrider::Schema;
 use postrider::job::Awaited;
 // [end follow]
 // [start declare]
@@ -36,7 +35,7 @@ fn worker(pool: &PgPool) -> EngineBuilder {
 
 // [start follow]
 fn follower(pool: &PgPool) -> Result<Follower> {
-    Ok(Follower::new(&Database::try_from(pool)?, &Schema::default()))
+    Ok(Follower::with_pool(pool)?)
 }
 
 async fn show_log(follower: &Follower, job_id: i64, mut after: i32) -> Result<()> {

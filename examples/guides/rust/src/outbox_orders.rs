@@ -31,8 +31,8 @@ async fn declare(pool: &PgPool) -> Result<()> {
 
     let engine = Engine::with_pool(pool)
         .strict(true)
-        .declare(EventType::new(OrderPlaced::TYPE)?.external())
-        .declare(EventType::new(OrderChanged::TYPE)?.external())
+        .event_with::<OrderPlaced>(EventType::external)
+        .event_with::<OrderChanged>(EventType::external)
         .sink(postrider_sinks::kafka())
         .forward(out);
     Ok(engine.declare_only().await?)

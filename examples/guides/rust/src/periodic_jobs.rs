@@ -21,9 +21,8 @@ async fn purge_carts(job: Job<Purge>) {
 }
 
 fn worker(pool: &PgPool) -> Result<EngineBuilder> {
-    let nightly = Periodic::new("carts.purge", Purge::KIND, "30 2 * * *")?
-        .arguments(&Purge { days: 30 })?
-        .time_zone("Europe/Berlin")?;
+    let nightly = Periodic::of(&Purge { days: 30 }, "carts.purge", "30 2 * * *")?;
+    let nightly = nightly.time_zone("Europe/Berlin")?;
 
     Ok(Engine::with_pool(pool).app_name("shop").strict(true).job(purge_carts).periodic(nightly))
 }

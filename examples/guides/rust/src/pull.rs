@@ -5,7 +5,6 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 // [start client]
 use postrider::admin::{Admin, PullRequest};
-use postrider::{Database, Schema};
 // [end client]
 use sqlx::PgPool;
 
@@ -13,7 +12,7 @@ use crate::support::pool;
 
 async fn work(pool: &PgPool) -> Result<()> {
     // [start client]
-    let admin = Admin::connect(&Database::try_from(pool)?, &Schema::default()).await?;
+    let admin = Admin::with_pool(pool).await?;
     let request = PullRequest { wait: Duration::from_secs(20), ..PullRequest::default() };
 
     for pulled in admin.pull("warehouse", &request).await? {

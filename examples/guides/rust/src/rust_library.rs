@@ -1,146 +1,184 @@
 //! The examples of docs/libraries/rust.md.
 
-use anyhow::{Result, bail};
+// [start output]
+use std::time::Duration;
+
+// [end output]
+// [start handler]
+use anyhow::{Context, Result};
+// [end handler]
 // [start serve]
 use axum::{Router, http::StatusCode, routing::get};
 // [end serve]
-// [start payloads]
-use postrider::{JobArguments, TypedEvent};
-// [end payloads]
-// [start app]
-use postrider::{Database, Engine, EngineBuilder, EventType, HandlerError, Job, Kind};
-// [end app]
-// [start record]
-use postrider::Recorder;
-// [end record]
-// [start error]
-use postrider::{ErrorKind, NewEvent};
-// [end error]
-// [start payloads]
-use serde::{Deserialize, Serialize};
-// [end payloads]
-// [start app]
-use sqlx::PgPool;
-// [end app]
+// [start endpoint]
+use postrider::admin::Admin;
+// [end endpoint]
 // [start webhooks]
 use postrider::webhook::{Client, Guard, MasterKeys, Webhooks};
 // [end webhooks]
 // [start endpoint]
 use postrider::webhook::{EndpointSettings, Endpoints, Signing};
-use postrider::{Schema, admin::Admin};
 // [end endpoint]
+use postrider::{ErrorKind, prelude::*};
+use serde::{Deserialize, Serialize};
+// [start handler]
+use sqlx::PgPool;
+// [end handler]
 
-use postrider::NewJob;
+use crate::support::pool;
 
-use crate::support::database;
+mod first {
+    // [start first]
+    use postrider::prelude::*;
+    use serde::{Deserialize, Serialize};
+
+    #[derive(Serialize, Deserialize, TypedJob)]
+    #[job(kind = "mail.welcome")]
+    struct Welcome {
+        to: String,
+    }
+
+    async fn welcome(job: Job<Welcome>) {
+        println!("Welcome, {}", job.arguments.to);
+    }
+
+    #[tokio::main]
+    async fn main() -> anyhow::Result<()> {
+        let pool = sqlx::PgPool::connect(&std::env::var("DATABASE_URL")?).await?;
+        let builder = Engine::with_pool(&pool).strict(true).job(welcome);
+        let engine = builder.migrate_on_start().start().await?;
+
+        let mut tx = pool.begin().await?;
+        let to = "ada@example.com".into();
+        Welcome { to }.enqueue(&mut tx).await?;
+        tx.commit().await?;
+        Ok(engine.run_until(stop_signal()).await?)
+    }
+    // [end first]
+
+    pub(super) fn run() -> anyhow::Result<()> {
+        main()
+    }
+}
 
 // [start payloads]
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, TypedEvent)]
+#[event(type = "order.placed")]
 struct OrderPlaced {
-    order: i64,
     amount: i32,
 }
 
-impl TypedEvent for OrderPlaced {
-    const TYPE: &'static str = "order.placed";
-}
-
-#[derive(Serialize, Deserialize)]
-struct Receipt {
+#[derive(Serialize, Deserialize, TypedJob)]
+#[job(kind = "invoice.write", output = String)]
+struct Invoice {
     order: i64,
-}
-
-impl JobArguments for Receipt {
-    const KIND: &'static str = "mail.receipt";
 }
 // [end payloads]
 
-// [start app]
-async fn send_receipt(pool: PgPool, job: Job<Receipt>) -> Result<(), HandlerError> {
+// [start handler]
+#[derive(Clone)]
+struct Currency(&'static str);
+
+async fn write_invoice(job: Job<Invoice>, pool: PgPool, currency: Currency) -> Result<String> {
     let order = job.arguments.order;
     let query = sqlx::query_scalar("select amount from orders where id = $1").bind(order);
-    let amount: Option<i32> = query.fetch_optional(&pool).await?;
-    let amount = amount.ok_or_else(|| HandlerError::permanent("there is no such order"))?;
+    let amount: Option<i32> = query.fetch_optional(&pool).await.context("read the order")?;
+    let amount = amount.ok_or_else(|| JobError::permanent("there is no such order"))?;
 
-    println!("receipt for order {order}: {amount} EUR");
-    Ok(())
+    tracing::info!("the invoice is written");
+    Ok(format!("order {order}: {amount} {}", currency.0))
 }
 
-fn shop(database: Database, pool: PgPool) -> Result<EngineBuilder> {
-    let receipts = Kind::named(Receipt::KIND)?;
-    Ok(Engine::builder(database)
+fn shop(pool: &PgPool) -> EngineBuilder {
+    Engine::with_pool(pool)
         .strict(true)
-        .declare(EventType::new(OrderPlaced::TYPE)?)
-        .handle(receipts, move |job| send_receipt(pool.clone(), job)))
+        .state(Currency("EUR"))
+        .event::<OrderPlaced>()
+        .job_with(|kind| kind.max_attempts(5), write_invoice)
 }
-// [end app]
+// [end handler]
 
 // [start record]
-async fn place_order(pool: &PgPool, order: i64, amount: i32) -> Result<()> {
+async fn place_order(pool: &PgPool, order: i64, amount: i32) -> Result<JobHandle<Invoice>> {
     let mut tx = pool.begin().await?;
     let insert = sqlx::query("insert into orders (id, amount) values ($1, $2)");
     insert.bind(order).bind(amount).execute(&mut *tx).await?;
 
-    let recorder = Recorder::default();
-    let placed = OrderPlaced { order, amount }.about(format!("order:{order}"))?;
-    recorder.record(&mut tx, &placed).await?;
-    recorder.enqueue(&mut tx, &Receipt { order }.job()?).await?;
-    Ok(tx.commit().await?)
+    OrderPlaced { amount }.record(&mut tx, format!("order:{order}")).await?;
+    let invoice = Invoice { order }.enqueue(&mut tx).await?;
+    tx.commit().await?;
+    Ok(invoice)
 }
 // [end record]
 
-async fn record_misspelled(pool: &PgPool) -> Result<()> {
+async fn await_invoice(pool: PgPool) -> Result<()> {
+    let engine = shop(&pool).start().await?;
+    // [start output]
+    let follower = Follower::with_pool(&pool)?;
+    let invoice = place_order(&pool, 42, 12).await?;
+    let text: String = follower.output(&invoice, Duration::from_secs(60)).await?;
+    println!("{text}");
+    // [end output]
+    engine.shutdown().await;
+    Ok(())
+}
+
+// [start exactly-once]
+async fn confirm(placed: Delivery<OrderPlaced>, mut tx: JobTransaction) -> Result<()> {
+    let update = sqlx::query("update orders set state = 'confirmed' where 'order:' || id = $1");
+    update.bind(&placed.event.subject).execute(&mut *tx).await?;
+    Ok(())
+}
+// [end exactly-once]
+
+async fn confirm_order(pool: PgPool) -> Result<()> {
+    let builder = || shop(&pool).subscription("order.confirm", confirm);
+    builder().declare_only().await?;
+    place_order(&pool, 43, 30).await?;
+    builder().run_due().await?;
+
+    let state = sqlx::query_scalar::<_, String>("select state from orders where id = 43");
+    assert_eq!(state.fetch_one(&pool).await?, "confirmed");
+    Ok(())
+}
+
+async fn record_misspelled(pool: PgPool) -> Result<()> {
     let mut tx = pool.begin().await?;
     // [start error]
     let event = NewEvent::new("order.plaecd", "order:42")?;
     if let Err(error) = Recorder::default().record(&mut tx, &event).await {
         assert_eq!(error.kind(), ErrorKind::UndeclaredType);
-        println!("{error}");
-        println!("{}", error.hint().unwrap_or_default());
+        println!("{:#}", anyhow::Error::from(error));
     }
     // [end error]
     Ok(())
 }
 
-async fn report_failure(pool: PgPool) -> Result<()> {
-    let missing = Receipt { order: 7 }.job()?;
-    Recorder::default().enqueue(&mut *pool.acquire().await?, &missing).await?;
+/// Runs the invoice of each order with a log, one after the other.
+async fn log_invoices(pool: PgPool) -> Result<()> {
+    let log = tracing_subscriber::fmt().with_ansi(false).with_target(false).without_time();
+    log.init();
 
-    let builder = shop(database()?, pool)?;
-    // [start hook]
-    let builder = builder.on_failure(|failure| println!("{failure}"));
-    // [end hook]
-    builder.run_due().await?;
+    for order in [42, 7] {
+        Invoice { order }.enqueue(&mut pool.acquire().await?).await?;
+        shop(&pool).run_due().await?;
+    }
     Ok(())
 }
 
-async fn expire_order(pool: PgPool) -> Result<()> {
-    let database = database()?;
-    let admin = Admin::connect(&database, &Schema::default()).await?;
-    admin.declare_kind(Kind::<i64>::named("order.expire")?).await?;
-    admin.enqueue(&NewJob::new("order.expire")?.arguments(&42)?).await?;
+async fn measure(pool: PgPool) -> Result<()> {
+    Invoice { order: 42 }.enqueue(&mut pool.acquire().await?).await?;
 
-    // [start in-transaction]
-    let builder = Engine::builder(database.pool_size(16))
-        .strict(true)
-        .queue("default", 10)
-        .declare(EventType::new("order.expired")?)
-        .handle_in_transaction(Kind::<i64>::named("order.expire")?, |job, tx| {
-            Box::pin(async move {
-                let id = job.arguments;
-                tx.execute("update orders set state = 'expired' where id = $1", &[&id]).await?;
-                let event = NewEvent::new("order.expired", format!("order:{id}"))?;
-                Recorder::default().record(&mut &*tx, &event).await?;
-                Ok(None)
-            })
-        });
-    // [end in-transaction]
-
-    assert_eq!(builder.run_due().await?.completed, 1);
-
-    let state =
-        sqlx::query_scalar::<_, String>("select state from orders").fetch_one(&pool).await?;
-    assert_eq!(state, "expired");
+    // [start around]
+    let builder = shop(&pool).around(async |call: HandlerCall| {
+        let kind = call.kind().to_owned();
+        let began = std::time::Instant::now();
+        let end = call.run().await;
+        println!("{kind} took {:?}", began.elapsed());
+        end
+    });
+    // [end around]
+    builder.run_due().await?;
     Ok(())
 }
 
@@ -153,21 +191,20 @@ async fn register(endpoints: &Endpoints, tenant: &str, url: &str) -> Result<Stri
 // [end endpoint]
 
 async fn send_webhook(pool: PgPool) -> Result<()> {
-    let database = database()?;
     // [start webhooks]
     let keys = MasterKeys::parse(&std::env::var("POSTRIDER_MASTER_KEY")?)?;
     // Allow this address only for trying it on your machine.
     let guard = Guard::default().allow("127.0.0.1").map_err(anyhow::Error::msg)?;
     let webhooks = Webhooks::new(Some(keys), Client::new(guard));
 
-    let builder = Engine::builder(database.clone())
+    let builder = Engine::with_pool(&pool)
         .strict(true)
         .declare(EventType::new("order.shipped")?.external())
         .webhooks(webhooks.clone());
     // [end webhooks]
 
     // [start endpoint]
-    let admin = Admin::connect(&database, &Schema::default()).await?;
+    let admin = Admin::with_pool(&pool).await?;
     let endpoints = admin.endpoints(&webhooks);
     // [end endpoint]
 
@@ -183,14 +220,14 @@ async fn send_webhook(pool: PgPool) -> Result<()> {
     // [end shipped]
 
     // Unlike `run_due`, this sends webhooks.
-    builder.run_once(std::time::Duration::from_secs(120), std::future::pending()).await?;
+    builder.run_once(Duration::from_secs(120), std::future::pending()).await?;
     Ok(())
 }
 
 // [start serve]
-async fn serve(builder: EngineBuilder, address: &str) -> Result<()> {
+async fn serve(pool: &PgPool, address: &str) -> Result<()> {
     let listener = tokio::net::TcpListener::bind(address).await?;
-    let engine = builder.start().await?;
+    let engine = shop(pool).start().await?;
 
     let observer = engine.observer();
     let ready = async move || match observer.health().is_well() {
@@ -198,45 +235,23 @@ async fn serve(builder: EngineBuilder, address: &str) -> Result<()> {
         false => (StatusCode::SERVICE_UNAVAILABLE, "in trouble\n"),
     };
     let routes = Router::new().route("/ready", get(ready));
-    let web = axum::serve(listener, routes).with_graceful_shutdown(stop_signal());
 
-    let working = async { anyhow::Ok(engine.run_until(stop_signal()).await?) };
-    tokio::try_join!(working, async { Ok(web.await?) })?;
-    Ok(())
-}
-
-/// Resolves at Ctrl-C, and on Unix also at SIGTERM.
-async fn stop_signal() {
-    #[cfg(unix)]
-    {
-        use tokio::signal::unix::{SignalKind, signal};
-        let mut terminate = signal(SignalKind::terminate()).expect("SIGTERM can be caught");
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = tokio::signal::ctrl_c() => {}
-        }
-    }
-    #[cfg(not(unix))]
-    let _ = tokio::signal::ctrl_c().await;
+    let server = axum::serve(listener, routes).with_graceful_shutdown(stop_signal());
+    Ok(engine.run_while(server).await??)
 }
 // [end serve]
 
 pub(crate) async fn play(scene: &str) -> Result<()> {
-    let pool = PgPool::connect(&std::env::var("DATABASE_URL")?).await?;
-    let builder = || shop(database()?, pool.clone());
-
+    let pool = pool().await?;
     match scene {
-        "order" => {
-            builder()?.declare_only().await?;
-            place_order(&pool, 42, 12).await?;
-            builder()?.run_due().await?;
-            Ok(())
-        }
-        "misspelled" => record_misspelled(&pool).await,
-        "failure" => report_failure(pool).await,
+        "first" => tokio::task::spawn_blocking(first::run).await?,
+        "invoice" => await_invoice(pool).await,
+        "confirm" => confirm_order(pool).await,
+        "misspelled" => record_misspelled(pool).await,
+        "log" => log_invoices(pool).await,
+        "around" => measure(pool).await,
         "webhook" => send_webhook(pool).await,
-        "expire" => expire_order(pool).await,
-        "serve" => serve(builder()?, &std::env::var("POSTRIDER_LISTEN")?).await,
-        _ => bail!("there is no scene {scene}"),
+        "serve" => serve(&pool, &std::env::var("POSTRIDER_LISTEN")?).await,
+        _ => anyhow::bail!("there is no scene {scene}"),
     }
 }

@@ -30,9 +30,8 @@ fn worker(pool: &PgPool) -> EngineBuilder {
 async fn choose_times(pool: &PgPool, customer: i64, cron: &str, zone: &str) -> Result<()> {
     let mut tx = pool.begin().await?;
     // Store the customer's choice in your own tables here.
-    let schedule = NewSchedule::new(Reorder::KIND, format!("customer:{customer}"), cron)?
-        .arguments(&Reorder { customer })?
-        .time_zone(zone);
+    let key = format!("customer:{customer}");
+    let schedule = NewSchedule::of(&Reorder { customer }, key, cron)?.time_zone(zone);
     Recorder::default().set_schedule(&mut tx, &schedule).await?;
     Ok(tx.commit().await?)
 }

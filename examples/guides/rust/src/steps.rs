@@ -50,7 +50,7 @@ async fn reward(job: Job<Reward>, pool: PgPool) -> Result<()> {
     let steps = job.workflow();
 
     let mut tx = pool.begin().await?;
-    steps.run_in("points", &mut *tx, async |db| add_points(db, order).await).await?;
+    steps.run_in("points", &mut tx, async |tx| add_points(tx, order).await).await?;
     Ok(tx.commit().await?)
 }
 

@@ -7,11 +7,6 @@ use postrider::testing::Testing;
 use postrider::{Database, Schema};
 use sqlx::PgPool;
 
-/// Returns the database of the page.
-pub(crate) fn database() -> Result<Database> {
-    Ok(Database::new(&std::env::var("DATABASE_URL")?)?)
-}
-
 /// Returns the application's pool.
 pub(crate) async fn pool() -> Result<PgPool> {
     Ok(PgPool::connect(&std::env::var("DATABASE_URL")?).await?)
@@ -19,6 +14,7 @@ pub(crate) async fn pool() -> Result<PgPool> {
 
 /// Lets time pass for delays, sleeps and backoffs.
 pub(crate) async fn advance(time: Duration) -> Result<()> {
-    Testing::new(&database()?, &Schema::default()).advance_time(time).await?;
+    let database = Database::new(&std::env::var("DATABASE_URL")?)?;
+    Testing::new(&database, &Schema::default()).advance_time(time).await?;
     Ok(())
 }

@@ -32,8 +32,8 @@ async fn place_order(pool: &PgPool, tenant: &str, order: i64, amount: i32) -> Re
 
 async fn declare(pool: &PgPool) -> Result<()> {
     // [start declare]
-    let placed = EventType::new(OrderPlaced::TYPE)?.external();
-    Engine::with_pool(pool).strict(true).declare(placed).declare_only().await?;
+    let builder = Engine::with_pool(pool).strict(true);
+    builder.event_with::<OrderPlaced>(EventType::external).declare_only().await?;
     // [end declare]
     Ok(())
 }
