@@ -21,6 +21,7 @@ const FEATURE_SETS: [(&str, &[&str]); 4] = [
             "tokio-postgres",
             "deadpool-postgres",
             "sqlx",
+            "sqlx-0-8",
             "diesel-async",
             "sea-orm",
             "opentelemetry",
@@ -119,7 +120,7 @@ impl FeatureSet {
 
         let dependencies = package["dependencies"].as_array().into_iter().flatten();
         let optional = dependencies.filter(|dependency| dependency["optional"] == true);
-        let names = optional.filter_map(|dependency| dependency["name"].as_str());
+        let names = optional.filter_map(|it| it["rename"].as_str().or(it["name"].as_str()));
         let absent = names.filter(|name| !crates.contains(*name));
         Self { features, absent: absent.map(|name| name.replace('-', "_")).collect() }
     }

@@ -149,6 +149,9 @@ struct Inner {
 #[derive(Debug, Clone, Default)]
 struct Background {
     hint: Option<String>,
+    /// Whether the hint is PostgreSQL's own, and so a part of the cause, which is the driver's
+    /// error.
+    is_in_cause: bool,
     cause: Option<Arc<dyn StdError + Send + Sync>>,
 }
 
@@ -196,6 +199,7 @@ impl Error {
     /// Adds advice on how to fix the error.
     pub(crate) fn with_hint(mut self, hint: impl Into<String>) -> Self {
         self.0.background.hint = Some(hint.into());
+        self.0.background.is_in_cause = false;
         self
     }
 
@@ -250,6 +254,7 @@ impl Error {
         // The driver's error would only repeat what one of Postrider's functions has said.
         let is_own = error.sqlstate().is_some_and(|code| code.starts_with("PR"));
         error.0.background.cause = report.source.filter(|_| !is_own).map(Arc::from);
+        error.0.background.is_in_cause = error.0.background.cause.is_some();
         error
     }
 
@@ -405,7 +410,8 @@ impl fmt::Debug for Error {
 impl StdError for Error {
     fn source(&self) -> Option<&(dyn StdError + 'static)> {
         let background = &self.0.background;
-        if background.hint.is_some() { Some(background) } else { background.source() }
+        let has_own_hint = background.hint.is_some() && !background.is_in_cause;
+        if has_own_hint { Some(background) } else { background.source() }
     }
 }
 

@@ -82,9 +82,7 @@ pub use postrider_core::{
     Subscription, Unique, Uuid, input, text,
 };
 pub use postrider_derive::{TypedEvent, TypedJob};
-pub use record::{
-    EventPayload, IntoJob, JobArguments, JobHandle, Recorder, Transaction, TypedEvent, TypedJob,
-};
+pub use record::{IntoJob, JobArguments, JobHandle, Recorder, Transaction, TypedEvent, TypedJob};
 pub use schema::Schema;
 pub use topics::{database, event, handler, job, schedule, sink, workflow};
 

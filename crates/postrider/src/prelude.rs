@@ -6,10 +6,11 @@
 #[doc(no_inline)]
 pub use crate::JobTransaction;
 #[doc(no_inline)]
+pub use crate::event::EventPayload;
+#[doc(no_inline)]
 pub use crate::{
-    Backoff, EventPayload, EventType, IntoJob, JobArguments, JobError, JobHandle, Kind, LaneBy,
-    Lanes, NewEvent, OnFailure, Priority, Rate, Recorder, Subscription, TypedEvent, TypedJob,
-    Unique,
+    Backoff, EventType, IntoJob, JobArguments, JobError, JobHandle, Kind, LaneBy, Lanes, NewEvent,
+    OnFailure, Priority, Rate, Recorder, Subscription, TypedEvent, TypedJob, Unique,
 };
 #[cfg(feature = "engine")]
 #[doc(no_inline)]

@@ -24,7 +24,7 @@ mod deadpool;
 mod diesel;
 #[cfg(feature = "sea-orm")]
 mod sea_orm;
-#[cfg(feature = "sqlx")]
+#[cfg(any(feature = "sqlx", feature = "sqlx-0-8"))]
 mod sqlx;
 #[cfg(feature = "tokio-postgres")]
 mod tokio_postgres;

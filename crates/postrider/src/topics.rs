@@ -6,6 +6,9 @@ pub mod event {
         Check, Exposure, Glob, Globs, Headers, Payload, REPLAY_ID_HEADER, TOMBSTONE_HEADER,
         TraceContext, TypeName, TypeSchema,
     };
+
+    // At the root, a glob import would put its methods beside those of a released program's traits.
+    pub use crate::record::EventPayload;
 }
 
 /// Jobs whose kind is known only at run time, and the status, output and log of any job.

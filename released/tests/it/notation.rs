@@ -31,7 +31,9 @@ impl Notation<'_> {
             ["std" | "core" | "alloc", .., name] => name.to_owned(),
             [from, .., name] if from.starts_with("postrider") => name.to_owned(),
             [from, .., name] => format!("{}::{name}", from.split('_').next().unwrap()),
-            _ => panic!("rustdoc names no path for the item {id}"),
+            // The supertrait that seals a trait.
+            [] => "a private item".to_owned(),
+            _ => panic!("rustdoc names no module for the item {id}"),
         }
     }
 

@@ -183,10 +183,10 @@ impl From<Error> for Failure {
         };
 
         let mut message = error.to_string();
-        // A hint is the first source, and the cause follows it.
-        let mut sources = std::iter::successors(error.source(), |error| (*error).source());
-        if let Some(cause) = sources.nth(usize::from(error.hint().is_some()))
-            && let Some(cause) = cause.downcast_ref::<Error>().map(ToString::to_string)
+        // A hint can come before the cause.
+        let sources = std::iter::successors(error.source(), |error| (*error).source());
+        if let Some(cause) = sources.take(2).find_map(|cause| cause.downcast_ref::<Error>())
+            && let cause = cause.to_string()
             && !message.contains(&cause)
         {
             message.push_str(&format!(": {cause}"));

@@ -44,7 +44,7 @@ const POOL: usize = 8 + BILLING_LIMIT;
 const BUSY_PERCENT: u64 = 5;
 /// The default log filter. The demo shows a worker's last lines when it ends unexpectedly, and the
 /// audits that fail on purpose would crowd out the reason.
-const LOGGED: &str = "warn,postrider::engine::consume::failure=off";
+const LOGGED: &str = "warn,postrider::attempt=off";
 
 /// The error of a handler that can fail in several ways.
 pub(super) type AnyError = Box<dyn std::error::Error + Send + Sync>;

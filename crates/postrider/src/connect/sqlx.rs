@@ -12,15 +12,25 @@ impl TryFrom<&PgConnectOptions> for Database {
     type Error = Error;
 
     fn try_from(options: &PgConnectOptions) -> Result<Self, Error> {
-        let url = options.to_url_lossy().to_string();
+        // In its URL, sqlx escapes none of these, and it leaves out the server's options.
+        let host =
+            options.get_socket().map_or(options.get_host().into(), |it| it.to_string_lossy());
+        let parameters = [
+            ("host", Some(&*host)),
+            ("user", Some(options.get_username())),
+            ("dbname", Some(options.get_database().unwrap_or(options.get_username()))),
+            ("options", options.get_options()),
+        ];
+        let harmless = options.clone().host("host").username("user").database("name");
 
-        // sqlx leaves these out of its URL. It would write a space as `+`, which libpq keeps.
-        let separator = if url.contains('?') { '&' } else { '?' };
-        let settings = options.get_options().map(|settings| {
-            let encoded = String::from_iter(settings.bytes().map(|byte| format!("%{byte:02X}")));
-            format!("{separator}options={encoded}")
-        });
-        Self::without_environment(&(url + &settings.unwrap_or_default()))
+        let mut url = harmless.to_url_lossy().to_string();
+        for (name, value) in parameters {
+            let Some(value) = value else { continue };
+            url.push(if url.contains('?') { '&' } else { '?' });
+            url += &format!("{name}=");
+            url.extend(value.bytes().map(|byte| format!("%{byte:02X}")));
+        }
+        Self::without_environment(&url)
     }
 }
 

@@ -97,7 +97,7 @@ pub struct EngineBuilder {
     continue_after_rollback: Option<bool>,
     failure_hooks: FailureHooks,
     surroundings: Surroundings,
-    /// The last invalid setting. The builder's methods cannot fail, so the start reports it.
+    /// The first invalid setting. The builder's methods cannot fail, so the start reports it.
     problem: Option<Error>,
     keys: Option<MasterKeys>,
     #[cfg(feature = "webhook")]
@@ -346,8 +346,9 @@ impl EngineBuilder {
         match self.subscriptions.last_mut() {
             Some((_, handler)) => handler.completes_in_transaction = true,
             None => {
-                let message = "`completes_in_transaction` must follow `subscribe` or `handle`";
-                self.problem = Some(Error::new(ErrorKind::Configuration, message));
+                let message =
+                    "`completes_in_transaction` must follow the registration of a handler";
+                return self.refuse(Error::new(ErrorKind::Configuration, message));
             }
         }
         self
@@ -486,7 +487,7 @@ impl EngineBuilder {
         if !(1..=10_000).contains(&limit) {
             let message =
                 format!("queue `{name}`: a limit of {limit} is out of range (1 to 10,000)");
-            self.problem = Some(Error::new(ErrorKind::Configuration, message).with_field("queue"));
+            return self.refuse(Error::new(ErrorKind::Configuration, message).with_field("queue"));
         }
         self.queues.insert(name, limit);
         self
@@ -522,7 +523,7 @@ impl EngineBuilder {
     pub fn relay_batch(mut self, events: i32) -> Self {
         if !(1..=10_000).contains(&events) {
             let message = format!("a relay batch of {events} is out of range (1 to 10,000)");
-            self.problem = Some(Error::new(ErrorKind::Configuration, message));
+            return self.refuse(Error::new(ErrorKind::Configuration, message));
         }
         if let Some(relay) = &mut self.relay {
             relay.events_max = events;

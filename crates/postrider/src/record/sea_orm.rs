@@ -7,7 +7,7 @@ use sea_orm::{
     RuntimeErr, Statement, Value,
 };
 
-use super::{Transaction, TransactionError, sqlx::convert_error};
+use super::{Transaction, TransactionError, sqlx::current::convert_error};
 
 /// ```no_run
 /// use sea_orm::{ConnectionTrait, TransactionTrait};

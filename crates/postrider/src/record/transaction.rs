@@ -19,7 +19,7 @@ use crate::error::Report;
     message = "`{Self}` is not a transaction that Postrider can record in",
     note = "pass `&mut` your driver's transaction; a pool is none, so begin one first",
     note = "turn on the feature of your driver: tokio-postgres, deadpool-postgres, sqlx, \
-            diesel-async or sea-orm",
+            sqlx-0-8, diesel-async or sea-orm",
     note = "if that is on, `cargo tree --duplicates` shows whether your driver has another version"
 )]
 /// A transaction or connection of your PostgreSQL driver, on which a [`Recorder`](crate::Recorder)
@@ -29,7 +29,7 @@ use crate::error::Report;
 /// |---|---|---|
 /// | `tokio-postgres` | `Transaction`, `&Transaction` | `Client` |
 /// | `deadpool-postgres` | `Transaction` | `Client` |
-/// | `sqlx` | `Transaction<'_, Postgres>` | `PgConnection` |
+/// | `sqlx`, `sqlx-0-8` | `Transaction<'_, Postgres>` | `PgConnection`, `PoolConnection` |
 /// | `diesel-async` | `AsyncPgConnection` inside `transaction` | `AsyncPgConnection` |
 /// | `sea-orm` | `DatabaseTransaction`, `&DatabaseTransaction` | `DatabaseConnection` |
 ///

@@ -246,12 +246,12 @@ async fn a_newer_schema_is_refused_by_migration_and_engine_with_both_versions() 
 async fn an_engine_says_what_to_run_when_the_schema_is_missing_or_behind() {
     let db = TestDatabase::create().await;
     let start = || Engine::builder(Database::new(&db.url()).unwrap()).start();
-    let missing = start().await.err().expect("there is no schema");
+    let missing = start().await.expect_err("there is no schema");
     assert_eq!(missing.kind(), ErrorKind::Schema);
     let mut client = connect(&db).await;
     migrate::apply(&mut client, &Schema::default()).await.unwrap();
     client.batch_execute("update postrider.function_set set revision = 0").await.unwrap();
-    let behind = start().await.err().expect("the functions are old");
+    let behind = start().await.expect_err("the functions are old");
     assert_eq!(behind.kind(), ErrorKind::Schema);
     for error in [missing, behind] {
         assert!(error.hint().is_some_and(|hint| hint.contains("migrate")), "{error:?}");

@@ -163,7 +163,7 @@ async fn a_pool_that_is_too_small_is_rejected_with_the_required_size() {
     let fixture = Fixture::new().await;
     let database = || postrider::Database::new(&fixture.db.url()).unwrap();
     let small = postrider::Engine::builder(database().pool_size(1)).start().await;
-    let error = small.err().expect("refused");
+    let error = small.expect_err("refused");
     assert_eq!(error.kind(), ErrorKind::Configuration);
     let own = "6 by the engine (relay, claims, settles, lease, maintenance, and one for callers)";
     let sum = format!("the pool has 1 connection, but 6 may be held at once: {own}");
@@ -177,8 +177,7 @@ async fn a_pool_that_is_too_small_is_rejected_with_the_required_size() {
         .subscribe(eager("other", &["a.b"], 1), async |_: Delivery| ())
         .start()
         .await
-        .err()
-        .expect("refused");
+        .expect_err("refused");
     let sum = format!(
         "the pool has 12 connections, but 13 may be held at once: {own} and 7 by handlers in \
          transactions (7 in queue `money`)"
@@ -239,7 +238,7 @@ async fn a_newer_schema_refuses_old_programs_at_start_and_leaves_those_that_run_
     fixture.record("a.b", "before").await;
     seen.wait_for(1).await;
     fixture.sql("insert into postrider.migration (version, name) values (99, 'future')").await;
-    let refused = newcomer.start().await.err().expect("the schema is of the future");
+    let refused = newcomer.start().await.expect_err("the schema is of the future");
     assert_eq!(refused.kind(), ErrorKind::Schema);
     let sessions = "select count(*) from postrider.session";
     assert_eq!(fixture.count(sessions).await, 1, "it is refused before it takes part");

@@ -130,7 +130,7 @@ async fn a_filter_that_is_no_json_path_is_refused_before_anything_starts() {
     let fixture = Fixture::new().await;
     let broken = subscription("broken", "a.b").filter("$.data.amount >");
     let builder = fixture.engine().declare(event_type("a.b")).subscribe(broken, async |_| ());
-    let error = builder.start().await.err().expect("refused");
+    let error = builder.start().await.expect_err("refused");
     assert_eq!(error.kind(), postrider::ErrorKind::Invalid);
     assert_eq!(error.field(), Some("filter"));
     assert!(error.to_string().contains("$.data.amount >"), "{error}");

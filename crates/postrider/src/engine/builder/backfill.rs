@@ -31,8 +31,8 @@ impl EngineBuilder {
                 self.backfills.push(NewReplay::new(subscription.name.clone(), since));
             }
             _ => {
-                let message = "`backfill` must follow `subscribe` or `subscribe_in_transaction`";
-                self.problem = Some(Error::new(ErrorKind::Configuration, message));
+                let message = "`backfill` must follow the registration of a subscription";
+                return self.refuse(Error::new(ErrorKind::Configuration, message));
             }
         }
         self

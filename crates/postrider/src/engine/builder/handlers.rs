@@ -9,7 +9,8 @@ use crate::engine::consume::{
     AnyEvents, Delivery, Handler, HandlerCall, HandlerEnd, HandlerFn, HandlerResult, Job,
     Parameters,
 };
-use crate::{Error, ErrorKind, EventPayload, TypedEvent, TypedJob};
+use crate::record::EventPayload;
+use crate::{Error, ErrorKind, TypedEvent, TypedJob};
 
 /// What the future of a handler resolves to.
 type Returned<H, I, P> = <<H as HandlerFn<I, P>>::Future as Future>::Output;

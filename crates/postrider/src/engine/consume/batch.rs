@@ -36,6 +36,7 @@ impl Batch {
     }
 
     /// Fails the delivery at `index`. It is retried alone, or discarded if the error is permanent.
+    /// Convert any error with `into`, as in `JobError::permanent("no such product").into()`.
     ///
     /// # Panics
     /// If there is no such delivery.

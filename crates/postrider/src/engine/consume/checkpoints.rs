@@ -55,6 +55,8 @@ pub(super) enum Host {
     Engine,
     /// In a transaction of the engine, which a suspension would roll back.
     EngineTransaction,
+    /// In a `JobTransaction`. It has no steps: a stored one would outlast a rollback of its writes.
+    JobTransaction,
     Worker,
     /// In a worker that answers no probes, and does not say when a step ends without a result. It
     /// orders its own calls, so each of its requests is answered at once.

@@ -20,8 +20,11 @@ pub struct FailedAttempt {
 
 impl FailedAttempt {
     pub(super) fn log(&self) {
+        /// Applications name it in their filters.
+        const TARGET: &str = "postrider::attempt";
+
         let Self { subscription: kind, job_id: job, attempt, error } = self;
-        tracing::warn!(job, %kind, attempt, error, "an attempt has failed");
+        tracing::warn!(target: TARGET, job, %kind, attempt, error, "an attempt has failed");
     }
 }
 

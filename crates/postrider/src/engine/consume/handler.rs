@@ -19,7 +19,7 @@ use tokio_postgres::Transaction as PgTransaction;
 
 use self::function::output_of;
 pub use self::function::{AnyEvents, HandlerFn, HandlerResult, Parameters};
-use self::input::{Input, RawInput, Reader, misplaced};
+use self::input::{HandlerOutput, Input, RawInput, Reader, misplaced};
 use self::state::{Need, States, Supply};
 #[cfg(feature = "sqlx")]
 pub use self::transaction::JobTransaction;
@@ -301,9 +301,6 @@ enum Function {
     InTransaction(Arc<TransactionHandler>),
 }
 
-/// The output of a handler, if it has one, or its error.
-pub(crate) type HandlerOutput = Result<Option<Box<RawValue>>, HandlerError>;
-
 /// A function with parameters, without its types.
 type TypedWork = dyn Fn(RawInput, Supply<'_>) -> BoxFuture<'static, HandlerOutput> + Send + Sync;
 
@@ -420,7 +417,7 @@ impl Handler {
         let HandlerMode { version, is_strict, continues_after_rollback, is_rehearsal } = mode;
         let Self { code, reader, takes_batches, completes_in_transaction, sends, needs } = self;
         let host = match &code {
-            _ if needs.iter().any(|need| need.is_transaction) => Host::EngineTransaction,
+            _ if needs.iter().any(|need| need.is_transaction) => Host::JobTransaction,
             HandlerCode::Function(Function::Plain(_)) => Host::Engine,
             HandlerCode::Function(Function::InTransaction(_)) => Host::EngineTransaction,
             HandlerCode::Piped(handler) if handler.answers_probes => Host::Worker,
@@ -480,8 +477,8 @@ impl Call {
                 supply.transaction = Some(transaction);
                 work(input, supply)
             };
-            Box::pin(lender.complete_in(input, &context, timeout, work)).await?;
-            return Ok(Outcome::Done(None));
+            let completing = Box::pin(lender.complete_in(input, &context, timeout, work));
+            return completing.await.map(Outcome::Done);
         }
         work(input, Supply::of(&surroundings.states)).await.map(Outcome::Done)
     }

@@ -8,7 +8,8 @@ use postrider_core::Event;
 use time::OffsetDateTime;
 
 use super::payload::data_of;
-use crate::{EventPayload, Wait};
+use crate::Wait;
+use crate::record::EventPayload;
 
 impl Wait {
     /// Waits for an event of the type `E` about `subject`, for up to `timeout`. The workflow gets

@@ -386,7 +386,15 @@ impl Workflow {
         let written = async {
             let Some(found) = check.await? else { return Ok(None) };
             let json = self.write(name, &found, on_change)?;
-            Ok(Some(if json.get() == "null" { RawValue::TRUE.to_owned() } else { json }))
+            if json.get() != "null" {
+                return Ok(Some(json));
+            }
+
+            if on_change == OnChange::Refuse && serde_json::from_str::<T>("true").is_ok() {
+                let problem = "its check has found a null, which would come back as true";
+                return Err(HandlerError::permanent(format!("step `{name}`: {problem}")));
+            }
+            Ok(Some(RawValue::TRUE.to_owned()))
         };
 
         let mut call = self.calls.open(name);

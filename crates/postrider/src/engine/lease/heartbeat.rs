@@ -155,7 +155,8 @@ impl Heartbeat {
             Ok::<_, Error>(renewed.map(|renewed| self.renewed(renewed, sent_at + lease)))
         };
 
-        if !matches!(tokio::time::timeout(lease, renewing).await, Ok(Ok(Some(())))) {
+        // The other sessions of the round must not expire while this one waits.
+        if !matches!(tokio::time::timeout(lease / 3, renewing).await, Ok(Ok(Some(())))) {
             // The heartbeat will find the reason and report it, once it runs again.
             tokio::time::sleep(AGAIN.min(lease / 10)).await;
         }

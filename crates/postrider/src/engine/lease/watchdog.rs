@@ -8,8 +8,8 @@
 //! 2. It renews the sessions whose heartbeat is late all the same, on a connection of its own.
 //! 3. It names the handler in the log.
 //!
-//! It renews only until the handler has blocked for as long as its timeout. A process that hangs
-//! for good must lose its jobs.
+//! It renews only until the handler has blocked for as long as its job's timeout. A process that
+//! hangs for good must lose its jobs.
 
 use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError, Weak};
@@ -113,8 +113,6 @@ fn start() {
 }
 
 fn run() {
-    // Most processes never need a runtime here.
-    let mut own = None;
     loop {
         std::thread::sleep(LOOK_EVERY);
         let blocking = blocking_polls();
@@ -127,8 +125,8 @@ fn run() {
         if late.is_empty() {
             continue;
         }
-        own = own.or_else(|| runtime::Builder::new_current_thread().enable_all().build().ok());
-        let Some(own) = &own else { continue };
+        // The end of this runtime closes the connections of the round.
+        let Ok(own) = runtime::Builder::new_current_thread().enable_all().build() else { continue };
 
         let renew = async |heartbeat: Arc<Heartbeat>| heartbeat.stand_in().await;
         let renewing = futures_util::stream::iter(late).for_each_concurrent(RENEWALS_MAX, renew);

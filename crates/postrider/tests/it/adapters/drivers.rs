@@ -23,6 +23,8 @@ pub enum Driver {
     Deadpool,
     #[cfg(feature = "sqlx")]
     Sqlx,
+    #[cfg(feature = "sqlx-0-8")]
+    OlderSqlx,
     #[cfg(feature = "diesel-async")]
     Diesel,
     #[cfg(feature = "sea-orm")]
@@ -36,6 +38,8 @@ impl Driver {
         Self::Deadpool,
         #[cfg(feature = "sqlx")]
         Self::Sqlx,
+        #[cfg(feature = "sqlx-0-8")]
+        Self::OlderSqlx,
         #[cfg(feature = "diesel-async")]
         Self::Diesel,
         #[cfg(feature = "sea-orm")]
@@ -51,6 +55,8 @@ impl Driver {
             Self::Deadpool => deadpool(url, end, work).await,
             #[cfg(feature = "sqlx")]
             Self::Sqlx => sqlx(url, end, work).await,
+            #[cfg(feature = "sqlx-0-8")]
+            Self::OlderSqlx => older_sqlx(url, end, work).await,
             #[cfg(feature = "diesel-async")]
             Self::Diesel => diesel(url, end, work).await,
             #[cfg(feature = "sea-orm")]
@@ -91,6 +97,20 @@ async fn sqlx<W: Work>(url: &str, end: End, work: W) -> W::Output {
     use sqlx::Connection as _;
 
     let mut connection = sqlx::PgConnection::connect(url).await.unwrap();
+    let mut transaction = connection.begin().await.unwrap();
+    let output = work.run(&mut transaction).await;
+    let _ = match end {
+        End::Commit => transaction.commit().await,
+        End::RollBack => transaction.rollback().await,
+    };
+    output
+}
+
+#[cfg(feature = "sqlx-0-8")]
+async fn older_sqlx<W: Work>(url: &str, end: End, work: W) -> W::Output {
+    use sqlx_0_8::Connection as _;
+
+    let mut connection = sqlx_0_8::PgConnection::connect(url).await.unwrap();
     let mut transaction = connection.begin().await.unwrap();
     let output = work.run(&mut transaction).await;
     let _ = match end {

@@ -133,7 +133,7 @@ impl Rules<'_> {
     }
 
     fn is_in_engine(&self) -> bool {
-        matches!(self.run.host, Host::Engine | Host::EngineTransaction)
+        matches!(self.run.host, Host::Engine | Host::EngineTransaction | Host::JobTransaction)
     }
 
     /// Returns a warning if the job ends without the steps that its handler has left running. They
@@ -215,6 +215,12 @@ impl Rules<'_> {
     }
 
     fn check_new_work(&self, name: &str, work: &Work) -> Result<(), StepHalt> {
+        if self.run.host == Host::JobTransaction {
+            let problem = "a handler that takes a `JobTransaction` has no steps, sleeps or waits; \
+                           take the pool instead, and write with `run_in`";
+            return Err(StepHalt::Mistake(about(name, problem)));
+        }
+
         let is_in_transaction = self.run.host == Host::EngineTransaction;
         let problem = match work {
             Work::Step(None) | Work::Race(_) => return Ok(()),

@@ -3,10 +3,9 @@
 use postrider_core::{HandlerError, check_round_trip, exact_json};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::value::RawValue;
 
 use super::super::{Batch, Delivery};
-use super::input::Input;
+use super::input::{HandlerOutput, Input};
 use super::state::{Need, Supplied, Supply};
 
 /// An async function or closure that takes an `Input`, and then up to four [`Parameters`].
@@ -112,9 +111,7 @@ impl AnyEvents for Delivery {}
 impl AnyEvents for Batch {}
 
 /// Writes a handler's output as JSON. One that is null, such as `()`, is not stored.
-pub(super) fn output_of<O: Serialize + DeserializeOwned>(
-    output: &O,
-) -> Result<Option<Box<RawValue>>, HandlerError> {
+pub(super) fn output_of<O: Serialize + DeserializeOwned>(output: &O) -> HandlerOutput {
     let refusal = |problem| HandlerError::permanent(format!("the handler's output {problem}"));
     let json = exact_json(output).map_err(|error| refusal(format!("is not JSON: {error}")))?;
 

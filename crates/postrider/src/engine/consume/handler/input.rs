@@ -1,4 +1,4 @@
-//! The first argument of a handler's function, and how it is read from a job.
+//! The first argument of a handler's function, how it is read from a job, and what comes back.
 
 use postrider_core::{Event, HandlerError};
 use serde::de::DeserializeOwned;
@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 
 use super::super::payload::{data_of, unit_of};
 use super::super::{Batch, Delivery, Job};
-use crate::EventPayload;
+use crate::record::EventPayload;
 use crate::store::JobPayload;
 
 /// What a handler gets, before its payload is deserialized.
@@ -19,6 +19,9 @@ pub(crate) enum RawInput {
     /// The events for a batch handler.
     Batch(Batch),
 }
+
+/// The output of a handler, if it has one, or its error.
+pub(crate) type HandlerOutput = Result<Option<Box<RawValue>>, HandlerError>;
 
 /// Tries to deserialize the payload of a job of the named kind or subscription.
 pub(super) type Reader = fn(&str, &JobPayload) -> Result<(), HandlerError>;

@@ -9,23 +9,22 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::HandlerError;
-use serde_json::value::RawValue;
 use sqlx::{AssertSqlSafe, PgConnection, PgPool, Postgres};
-use tokio::sync::{Mutex, OwnedMutexGuard, Semaphore};
+use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
 
 use super::super::call::CallContext;
 use super::super::task::STOP_GRACE;
-use super::input::RawInput;
+use super::input::{HandlerOutput, RawInput};
 use crate::{Transaction, TransactionError};
 
-type SqlxTransaction = sqlx::Transaction<'static, Postgres>;
+const STILL_OPEN: &str = "the engine takes the transaction only when no handler has it";
 
 /// A transaction of your sqlx pool that also completes the job. A handler that takes one as a
 /// parameter makes its writes exactly once.
 ///
 /// The engine commits when the handler returns its output, and rolls back after an error. Such a
-/// handler cannot sleep, wait, or give a step attempts of its own.
+/// handler has no steps, sleeps or waits. In a workflow, write with
+/// [`run_in`](crate::Workflow::run_in).
 ///
 /// ```no_run
 /// # use postrider::prelude::*;
@@ -46,19 +45,19 @@ type SqlxTransaction = sqlx::Transaction<'static, Postgres>;
 /// The pool is the engine's [state](crate::EngineBuilder::state) of the type `PgPool`, and its role
 /// needs the privileges of an `engine`. Handlers use at most half of its connections at once. The
 /// others wait, which does not count towards their timeout.
-pub struct JobTransaction(OwnedMutexGuard<SqlxTransaction>);
+pub struct JobTransaction(OwnedMutexGuard<Loan>);
 
 impl Deref for JobTransaction {
     type Target = PgConnection;
 
     fn deref(&self) -> &PgConnection {
-        &self.0
+        self.0.transaction.as_ref().expect(STILL_OPEN)
     }
 }
 
 impl DerefMut for JobTransaction {
     fn deref_mut(&mut self) -> &mut PgConnection {
-        &mut self.0
+        self.0.transaction.as_mut().expect(STILL_OPEN)
     }
 }
 
@@ -74,54 +73,88 @@ impl Transaction for JobTransaction {
         sql: &str,
         params: &[Option<&str>],
     ) -> Result<Option<String>, TransactionError> {
-        self.0.call(sql, params).await
+        PgConnection::call(self, sql, params).await
+    }
+}
+
+/// An open transaction, and its share of the pool.
+struct Loan {
+    /// `None` once the engine has taken it for the commit.
+    transaction: Option<sqlx::Transaction<'static, Postgres>>,
+    slot: Arc<OwnedSemaphorePermit>,
+}
+
+impl Drop for Loan {
+    /// Keeps the slot until the rollback, which waits for a statement that a timeout has left.
+    fn drop(&mut self) {
+        let Some(transaction) = self.transaction.take() else { return };
+        let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
+
+        let slot = Arc::clone(&self.slot);
+        runtime.spawn(async move {
+            // If this fails, the connection is broken, and the server has rolled back.
+            drop(transaction.rollback().await);
+            drop(slot);
+        });
     }
 }
 
 /// Begins the transactions of an engine's handlers.
 pub(super) struct Lender {
     pool: PgPool,
-    slots: Semaphore,
+    slots: Arc<Semaphore>,
 }
 
 impl Lender {
     pub(super) fn new(pool: &PgPool) -> Self {
         let half = (pool.options().get_max_connections() / 2).max(1);
-        Self { pool: pool.clone(), slots: Semaphore::new(half as usize) }
+        Self { pool: pool.clone(), slots: Arc::new(Semaphore::new(half as usize)) }
     }
 
-    /// Calls `work` with a transaction, completes the jobs of `input` in it, and commits.
-    pub(super) async fn complete_in<Fut>(
+    /// Calls `work` with a transaction, completes the jobs of `input` in it, and commits. Returns
+    /// the output of a handler that has completed its job itself, which may have been dropped.
+    pub(super) async fn complete_in<Fut: Future<Output = HandlerOutput>>(
         &self,
         input: RawInput,
         context: &CallContext,
         timeout: Duration,
         work: impl FnOnce(RawInput, JobTransaction) -> Fut,
-    ) -> Result<(), HandlerError>
-    where
-        Fut: Future<Output = Result<Option<Box<RawValue>>, HandlerError>>,
-    {
-        let _slot = context.without_timeout(self.slots.acquire()).await?;
-
-        // The server ends the transaction of a frozen process, which may have locked its job.
-        let idle_ms = (timeout + STOP_GRACE).as_millis();
-        let begin = format!("begin; set local idle_in_transaction_session_timeout = {idle_ms}");
-        let shared = Arc::new(Mutex::new(self.pool.begin_with(AssertSqlSafe(begin)).await?));
+    ) -> HandlerOutput {
+        let slot = context.without_timeout(Arc::clone(&self.slots).acquire_owned()).await?;
+        let transaction = self.pool.begin_with(begin_for(timeout + STOP_GRACE)).await?;
+        let loan = Loan { transaction: Some(transaction), slot: Arc::new(slot) };
+        let shared = Arc::new(Mutex::new(loan));
 
         let lent = JobTransaction(Arc::clone(&shared).lock_owned().await);
         let output = work(input.clone(), lent).await?;
         let kept = "the handler has returned, but something still has its transaction";
-        let mut transaction = Arc::into_inner(shared).ok_or(kept)?.into_inner();
+        let mut loan = Arc::into_inner(shared).ok_or(kept)?.into_inner();
 
-        // The handler may have called `complete` itself.
         let mut is_completed = false;
         context.save(|saved| is_completed = saved.is_completed(0));
+        let transaction = loan.transaction.as_mut().expect(STILL_OPEN);
         match &input {
-            RawInput::Batch(batch) => batch.complete(&mut transaction).await?,
+            RawInput::Batch(batch) => batch.complete(transaction).await?,
             _ if is_completed => {}
-            RawInput::Job(job) => job.complete_with(&mut transaction, output.as_deref()).await?,
-            RawInput::Delivery(delivery) => delivery.complete(&mut transaction).await?,
+            RawInput::Job(job) => job.complete_with(transaction, output.as_deref()).await?,
+            RawInput::Delivery(delivery) => delivery.complete(transaction).await?,
         }
-        Ok(transaction.commit().await?)
+
+        loan.transaction.take().expect(STILL_OPEN).commit().await?;
+        Ok(output.filter(|_| is_completed))
     }
+}
+
+/// Begins a transaction that the server ends if it idles, or runs one statement, for longer than
+/// its handler may take. A shorter `statement_timeout` of the pool stays.
+fn begin_for(longest: Duration) -> AssertSqlSafe<String> {
+    let ms = longest.as_millis();
+    AssertSqlSafe(format!(
+        // tidy: sql — sqlx takes the beginning of a transaction as one text, without parameters
+        "begin;
+        set local idle_in_transaction_session_timeout = {ms};
+        select pg_catalog.set_config('statement_timeout', '{ms}', true)
+        where pg_catalog.current_setting('statement_timeout')::interval
+          not between '1 ms' and '{ms} ms'"
+    ))
 }
