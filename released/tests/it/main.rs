@@ -37,3 +37,4 @@ mod scratch;
 mod users;
 mod waits;
 mod workflows;
+mod wrong_uses;

@@ -177,6 +177,7 @@ mod timers;
 #[cfg(feature = "opentelemetry")]
 mod traces;
 mod type_schemas;
+mod typed;
 mod undeliverable;
 mod unique_jobs;
 mod unique_rollbacks;

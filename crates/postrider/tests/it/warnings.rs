@@ -2,10 +2,14 @@
 
 use std::cell::RefCell;
 use std::fmt::{Debug, Write as _};
+use std::sync::Mutex;
 
 use tracing::field::Field;
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Level, Metadata, Subscriber};
+
+/// The lines of the thread that watches for blocking handlers, which all tests share.
+static OF_WATCHDOG: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 thread_local! {
     static LINES: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
@@ -41,6 +45,11 @@ impl Warnings {
     }
 }
 
+/// Returns the watchdog's lines that contain `words`, since a test began to collect.
+pub(crate) fn of_watchdog(words: &str) -> Vec<String> {
+    OF_WATCHDOG.lock().unwrap().iter().filter(|line| line.contains(words)).cloned().collect()
+}
+
 fn begin() {
     // With a subscriber for one thread, other threads could turn a place in the code off for all.
     let _ = tracing::subscriber::set_global_default(Collector);
@@ -65,6 +74,10 @@ impl Subscriber for Collector {
             "message" => write!(line, " {value:?}").unwrap(),
             name => write!(line, " {name}={value:?}").unwrap(),
         });
+
+        if std::thread::current().name() == Some("postrider-watchdog") {
+            return OF_WATCHDOG.lock().unwrap().push(line);
+        }
         let _ = LINES.try_with(|lines| lines.borrow_mut().as_mut().map(|lines| lines.push(line)));
     }
 
