@@ -69,6 +69,36 @@ async def test_the_same_step_ends_first_on_every_run(server: Server, cancels: bo
     assert story == ["began", "quick", "quick"]
 
 
+async def test_a_cancelled_step_does_not_run_again_after_its_compensation(
+    server: Server, caplog: pytest.LogCaptureFixture
+) -> None:
+    story: list[str] = []
+    began = asyncio.Event()
+
+    async def ship() -> None:
+        story.append("ship")
+        if not began.is_set():
+            began.set()
+            await asyncio.Future()
+
+    async def handle(job: Job) -> None:
+        is_first_run = not story
+        shipping = asyncio.create_task(job.step_async("ship", ship))
+        if is_first_run:
+            await began.wait()
+            shipping.cancel()
+
+        await asyncio.wait([shipping])
+        if shipping.cancelled():
+            await job.step_async("refund", story.append, "refund")
+        if is_first_run:
+            raise Snooze(0)
+
+    await errors_of(server, "compensated", handle, [None])
+    assert story == ["ship", "refund"]
+    assert "cancelled while it ran, and the handler went on to `refund`" in caplog.text
+
+
 async def test_without_strict_a_sleep_inside_a_step_works_and_warns_once(
     server: Server, caplog: pytest.LogCaptureFixture
 ) -> None:

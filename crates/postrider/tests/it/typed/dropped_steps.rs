@@ -79,7 +79,7 @@ impl Order {
 async fn a_strict_job_is_held_instead_of_repeating_a_dropped_step() {
     let warnings = Warnings::collect();
     let order = Order::after_first_run("held", true).await;
-    let warned = warnings.with("was dropped while it ran, and the handler went on to `refund`");
+    let warned = warnings.with("cancelled while it ran, and the handler went on to `refund`");
     assert_eq!(warned.len(), 1, "{warned:?}");
 
     assert_eq!(order.run().await, "pending 0");

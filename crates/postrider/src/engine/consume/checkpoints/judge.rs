@@ -147,6 +147,9 @@ impl<C: Caller> Judge<'_, C> {
             Request::Saved { name } => self.note_saved(&name, ticket),
             Request::Leave { name, has_failed } => {
                 self.leave_wait(&name).await;
+                if !has_failed {
+                    self.note_cancelled(&name);
+                }
                 self.leave(&name, has_failed);
                 self.reply(ticket, Reply::done());
             }

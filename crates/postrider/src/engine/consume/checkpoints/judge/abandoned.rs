@@ -1,5 +1,5 @@
-//! What the judge does about a step that a Rust handler drops in flight, as `tokio::time::timeout`
-//! and `select!` do.
+//! What the judge does about a step that a handler drops in flight, as `tokio::time::timeout` and
+//! `select!` do, or cancels, as `asyncio.timeout` does.
 //!
 //! Such a step has no result. If the handler goes on to other work, that work may be a
 //! compensation, so a later run must not do the step before it. That run's call of the step
@@ -8,7 +8,8 @@
 
 use std::time::Instant;
 
-use super::super::calls::Kind;
+use super::super::Host;
+use super::super::calls::{Kind, Stage};
 use super::{Caller, Judge};
 
 impl<C: Caller> Judge<'_, C> {
@@ -24,6 +25,16 @@ impl<C: Caller> Judge<'_, C> {
         self.abandoned.push(name);
     }
 
+    /// Notes that a worker has left a call without a failure. For a running step, that is a
+    /// cancellation. A Rust handler also leaves so for other reasons, and reports a drop itself.
+    pub(super) fn note_cancelled(&mut self, name: &str) {
+        let is_running = |stage: &Stage| matches!(stage, Stage::Running { .. });
+        let call = self.calls.get(name).filter(|call| is_running(&call.stage));
+        if self.run.host == Host::Worker && call.is_some() {
+            self.note_abandoned(name.to_owned());
+        }
+    }
+
     /// Notes that the work of `next` begins after the abandoned steps. A handler that repeats such
     /// a step does nothing wrong.
     pub(super) fn go_on_without_abandoned(&mut self, next: &str) {
@@ -34,12 +45,13 @@ impl<C: Caller> Judge<'_, C> {
             self.calls.record.forbid_repetition(&name);
 
             let sequel = match self.calls.record.blocks {
-                true => "Each later run waits until the step is dropped again, or the job is held",
+                true => "Each later run waits until that happens again, or the job is held",
                 false => "Without `strict`, a later run does the step again",
             };
             let problem = format!(
-                "was dropped while it ran, and the handler went on to `{next}`. {sequel}. To store \
-                 what has happened, give the step a `timeout` of its own, or use a race"
+                "was dropped or cancelled while it ran, and the handler went on to `{next}`. \
+                 {sequel}. To store what has happened, give the step a `timeout` of its own, or \
+                 use a race"
             );
             if let Some(warning) = self.rules().warning(&name, &problem) {
                 self.caller.warn(&warning);
