@@ -12,26 +12,32 @@ impl TryFrom<&PgConnectOptions> for Database {
     type Error = Error;
 
     fn try_from(options: &PgConnectOptions) -> Result<Self, Error> {
-        // In its URL, sqlx escapes none of these, and it leaves out the server's options.
-        let host =
-            options.get_socket().map_or(options.get_host().into(), |it| it.to_string_lossy());
-        let parameters = [
-            ("host", Some(&*host)),
+        // Only its URL shows the password and the TLS settings. But sqlx does not escape the names
+        // there, and panics if one does not fit, so that URL is written with others.
+        let written = options.clone().host("host").username("user").database("name").to_url_lossy();
+        let tls = written.query().unwrap_or_default().split('&').filter(|it| it.starts_with("ssl"));
+        let password = written.password().map(|encoded| format!("password={encoded}"));
+
+        let socket = options.get_socket().map(|path| path.to_string_lossy());
+        let port = options.get_port().to_string();
+        let known = [
+            ("host", socket.as_deref().or(Some(options.get_host()))),
+            ("port", Some(port.as_str())),
             ("user", Some(options.get_username())),
-            ("dbname", Some(options.get_database().unwrap_or(options.get_username()))),
+            ("dbname", options.get_database()),
             ("options", options.get_options()),
         ];
-        let harmless = options.clone().host("host").username("user").database("name");
 
-        let mut url = harmless.to_url_lossy().to_string();
-        for (name, value) in parameters {
-            let Some(value) = value else { continue };
-            url.push(if url.contains('?') { '&' } else { '?' });
-            url += &format!("{name}=");
-            url.extend(value.bytes().map(|byte| format!("%{byte:02X}")));
-        }
-        Self::without_environment(&url)
+        let known = known.into_iter().filter_map(|(name, value)| Some(parameter(name, value?)));
+        let all = Vec::from_iter(known.chain(password).chain(tls.map(str::to_owned)));
+        Self::without_environment(&format!("postgres://?{}", all.join("&")))
     }
+}
+
+/// Writes a parameter of a URL, with every byte of its value escaped.
+fn parameter(name: &str, value: &str) -> String {
+    let escaped = String::from_iter(value.bytes().map(|byte| format!("%{byte:02X}")));
+    format!("{name}={escaped}")
 }
 
 /// Takes the options with which the pool connects at this moment. If your password changes while

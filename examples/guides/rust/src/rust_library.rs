@@ -131,14 +131,26 @@ async fn confirm(placed: Delivery<OrderPlaced>, mut tx: JobTransaction) -> Resul
 }
 // [end exactly-once]
 
+// [start complete]
+async fn add_fee(placed: Delivery<OrderPlaced>, pool: PgPool) -> Result<()> {
+    let mut tx = pool.begin().await?;
+    let update = sqlx::query("update orders set amount = amount + 2 where 'order:' || id = $1");
+    update.bind(&placed.event.subject).execute(&mut *tx).await?;
+
+    placed.complete(&mut tx).await?;
+    Ok(tx.commit().await?)
+}
+// [end complete]
+
 async fn confirm_order(pool: PgPool) -> Result<()> {
-    let builder = || shop(&pool).subscription("order.confirm", confirm);
+    let builder =
+        || shop(&pool).subscription("order.confirm", confirm).subscription("order.fee", add_fee);
     builder().declare_only().await?;
     place_order(&pool, 43, 30).await?;
     builder().run_due().await?;
 
-    let state = sqlx::query_scalar::<_, String>("select state from orders where id = 43");
-    assert_eq!(state.fetch_one(&pool).await?, "confirmed");
+    let state = sqlx::query_scalar::<_, String>("select state || amount from orders where id = 43");
+    assert_eq!(state.fetch_one(&pool).await?, "confirmed32");
     Ok(())
 }
 

@@ -252,7 +252,7 @@ impl EngineBuilder {
         if self.migrate && migrate::may_apply(&client, &self.schema).await? {
             let steps = migrate::apply(&mut client, &self.schema).await?;
             if !steps.is_empty() {
-                tracing::info!(?steps, schema = self.schema.name(), "migrated");
+                tracing::info!(steps = steps.len(), schema = self.schema.name(), "migrated");
             }
         }
         self.database.in_time(migrate::require_current(&client, &self.schema)).await?;

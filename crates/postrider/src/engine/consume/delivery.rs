@@ -114,8 +114,9 @@ impl<E> Delivery<E> {
     /// completion commit together and the work happens exactly once. The transaction must be on the
     /// delivery's database, and its role needs the privileges of an `engine` or an `operator`.
     ///
-    /// Call this last, then commit and return; the returned outcome no longer matters. Declare the
-    /// handler with [`completes_in_transaction`](crate::EngineBuilder::completes_in_transaction).
+    /// Call this last, then commit and return; the returned outcome no longer matters. If the
+    /// subscription has batches, declare the handler with
+    /// [`completes_in_transaction`](crate::EngineBuilder::completes_in_transaction).
     ///
     /// ```no_run
     /// # async fn example(delivery: postrider::Delivery, client: &mut tokio_postgres::Client)

@@ -6,7 +6,7 @@ use postrider::prelude::*;
 use postrider::testing::Testing;
 use postrider_testkit::{TestDatabase, wait_until};
 use sqlx::PgPool;
-use sqlx::postgres::{PgConnectOptions, PgPoolOptions};
+use sqlx::postgres::{PgConnectOptions, PgPoolOptions, PgSslMode};
 
 use super::{HOUR, Paid, Task, slow};
 use crate::fixture::{Fixture, PATIENCE};
@@ -136,6 +136,14 @@ async fn an_output_that_comes_after_the_handler_s_own_completion_is_reported() {
 }
 
 #[test]
+fn the_mode_of_tls_is_taken_from_the_options() {
+    let options = PgConnectOptions::new_without_pgpass().host("db").ssl_mode(PgSslMode::VerifyFull);
+    let taken = Database::try_from(&options.ssl_root_cert("/none/root.pem"));
+    let error = taken.unwrap_err().to_string();
+    assert!(error.contains("/none/root.pem") || error.contains("TLS"), "{error}");
+}
+
+#[test]
 fn options_that_sqlx_cannot_write_as_a_url_keep_their_meaning() {
     let options = || PgConnectOptions::new_without_pgpass().port(5433).password("secret");
     for (options, place) in [
@@ -178,7 +186,10 @@ async fn the_engine_connects_with_the_options_of_the_pool() {
     let options = options.options([("work_mem", "5MB"), ("search_path", "shop,public")]);
     let pool = PgPool::connect_with(options).await.unwrap();
 
+    let warnings = Warnings::collect();
     let client = Database::try_from(&pool).unwrap().connect().await.unwrap();
+    assert_eq!(warnings.with(""), [""; 0]);
+
     let settings = "select current_setting('work_mem') || ' ' || current_setting('search_path')";
     let settings: String = client.query_one(settings, &[]).await.unwrap().get(0);
     assert_eq!(settings, "5MB shop,public");
