@@ -1,6 +1,6 @@
 //! Backpressure: limits at which recording fails with [`ErrorKind::Backpressure`].
 //!
-//! `sql/functions/backpressure.sql` explains how they are enforced.
+//! `sql/functions/core/recording/backpressure.sql` explains how they are enforced.
 
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! Erasure of a tenant's or subject's data. `sql/functions/erase.sql` explains the steps.
+//! Erasure of a tenant's or subject's data. `sql/functions/erasure/erase.sql` explains the steps.
 //!
 //! Every chunk commits on its own, and no lock is held while a running job is awaited.
 

@@ -1,4 +1,4 @@
-//! What an app declares, and what it has dropped. `sql/functions/apps.sql` has the rules.
+//! What an app declares, and what it has dropped. `apps.sql` has the rules.
 
 use uuid::Uuid;
 

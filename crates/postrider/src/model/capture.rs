@@ -1,6 +1,6 @@
 //! What can be wrong with the triggers of a watched or adopted table.
 //!
-//! `sql/functions/capture.sql` and `watch_state.sql` find the faults; this module words them.
+//! `capture.sql` and `watch_state.sql` find the faults; this module words them.
 
 /// The most serious thing that is wrong with a table's triggers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

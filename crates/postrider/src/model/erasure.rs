@@ -135,7 +135,7 @@ impl Erased {
 /// The state that one chunk of an erasure passes to the next.
 #[derive(Debug, Default)]
 pub(crate) struct Cursor {
-    /// How far the erasure has come, as `sql/functions/erase.sql` describes it.
+    /// How far the erasure has come, as `sql/functions/erasure/erase.sql` describes it.
     pub(crate) position: [i64; 4],
     pub(crate) counts: ErasureCounts,
 }

@@ -1,4 +1,4 @@
-//! The statements that set up a Citus cluster; see `sql/functions/citus.sql`. They are calls, not
+//! The statements that set up a Citus cluster; see `citus.sql`. They are calls, not
 //! prepared statements, because only a server with Citus can run them.
 
 use tokio_postgres::{GenericClient as _, Row};

@@ -1,4 +1,4 @@
-//! The children of a step; `sql/functions/children.sql` explains how they are stored.
+//! The children of a step; `sql/functions/steps/children.sql` explains how they are stored.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
 //! Table `job_step`: the record against which a job's runs are checked, and the jobs that it holds.
-//! `sql/functions/step_record.sql` describes both.
+//! `sql/functions/steps/step_record.sql` describes both.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
 //! The signs of a database that was moved or loaded only in part, or whose tables Citus has moved
-//! to other nodes; see `sql/functions/moved.sql`.
+//! to other nodes; see `sql/functions/operations/moved.sql`.
 
 use super::Store;
 use crate::model::attention::UNFINISHED_MOVE_ADVICE;

@@ -1,6 +1,6 @@
 //! Tables `replay` and `replay_job`: starting, advancing, reading and changing replays.
 //!
-//! The work itself is in `sql/functions/replay.sql`. A chunk is a single statement, so a process
+//! The work itself is in `replay.sql`. A chunk is a single statement, so a process
 //! that freezes holds no lock.
 
 use std::collections::HashMap;

@@ -1,4 +1,4 @@
-//! Renames subscriptions and job kinds; see `sql/functions/rename.sql`.
+//! Renames subscriptions and job kinds; see `sql/functions/declarations/rename.sql`.
 
 use postrider_core::Source;
 use postrider_core::settings::SEALED;

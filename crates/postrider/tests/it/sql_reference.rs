@@ -121,7 +121,7 @@ fn raises(name: &str, code: &str, all: &[Function<'_>]) -> bool {
 
 /// Returns the functions that a database role may execute.
 fn granted(role: &str) -> Vec<&'static str> {
-    let grants = include_str!("../../sql/parts/privileges.sql");
+    let grants = include_str!("../../sql/parts/operations/privileges.sql");
     let start = format!("('{role}', 'function', '");
     let mut names =
         Vec::from_iter(grants.split(&start).skip(1).filter_map(|it| it.split('\'').next()));

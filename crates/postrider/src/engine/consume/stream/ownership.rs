@@ -1,4 +1,4 @@
-//! Who owns a stream. `sql/functions/streams.sql` has the database's side.
+//! Who owns a stream. `sql/functions/core/order/streams.sql` has the database's side.
 //!
 //! Every session that has opened a stream's sink bids for it with a [`Rank`]. The highest gets it,
 //! and of equals the first. So one engine usually is the relay's leader and owns all streams, and

@@ -6,7 +6,7 @@
 //! The order needs [`Place::LaneForAll`] for a key that has failed. Every other answer only decides
 //! where jobs wait, and may be changed freely.
 //!
-//! Handlers and pull clients have no stream. `judge_keys` in `sql/functions/key_choice.sql` has
+//! Handlers and pull clients have no stream. `judge_keys` in `key_choice.sql` has
 //! their rule, because several processes share their keys.
 
 use std::time::Duration;

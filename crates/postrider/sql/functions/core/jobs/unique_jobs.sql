@@ -1,0 +1,167 @@
+-- Unique jobs: the key that stands for a set of arguments, and the job that it names.
+
+-- Returns an unfinished job's state for unique jobs. A job with steps will not do all its work
+-- again, so it counts as running.
+create or replace function {schema}.unique_state(job_id bigint, state {schema}.job_state)
+  returns text language plpgsql stable as $$
+begin
+  return case when exists (
+    select from {schema}.job_step s where s.job_id = unique_state.job_id and s.name <> '')
+    then 'running' else state::text end;
+end
+$$;
+
+-- Returns what makes a job unique among those of its kind: its tenant and chosen arguments.
+create or replace function {schema}.unique_identity(
+  tenant text, arguments jsonb, unique_by text[], batch_position integer)
+  returns jsonb language plpgsql as $$
+declare
+  chosen jsonb;
+  odd text;
+begin
+  if array_position(unique_by, null) is not null or cardinality(unique_by) > 20 then
+    perform {schema}.refuse('PR002', 'unique_by',
+      'unique_by: at most 20 argument names are allowed', null, batch_position);
+  end if;
+
+  if unique_by = '{*}' then
+    chosen := arguments;
+  else
+    select n into odd from unnest(unique_by) n
+      where jsonb_typeof(arguments) <> 'object' or not arguments ? n limit 1;
+    if odd is not null then
+      perform {schema}.refuse('PR002', 'unique_by',
+        format('unique_by: the arguments have no %s', to_json(odd)),
+        'List top-level arguments. Use {*} for all of them, or {} for one job per kind.',
+        batch_position);
+    end if;
+    select coalesce(jsonb_object_agg(n, arguments -> n), '{}') into chosen
+      from (select distinct n from unnest(unique_by) n) names;
+  end if;
+
+  return jsonb_build_array(tenant, unique_by = '{*}', chosen);
+end
+$$;
+
+-- Computes a job's unique key, from the id or the name of its kind. The planner inlines this
+-- function.
+create or replace function {schema}.unique_hash(kind jsonb, identity jsonb) returns bytea
+  language sql stable as $$
+  select sha256(convert_to((jsonb_build_array(kind) || identity)::text, 'UTF8'))
+$$;
+
+-- Claims the unique key for a new job. Returns the existing job that it duplicates, or null if the
+-- new job got the key. Only jobs in `states` count as duplicates. A pending duplicate is locked, so
+-- that it runs after this transaction and sees its changes. Set `will_change` if the caller will
+-- update that job: two callers upgrading a share lock would deadlock.
+--
+-- A running job may lose the key to a new job, then fail and become pending again. The key
+-- therefore lists its earlier unfinished jobs, which count as duplicates too.
+create or replace function {schema}.claim_unique_key(
+  hash bytea, new_job bigint, states text[], unique_for interval, at timestamptz,
+  will_change boolean, portable_hash bytea, tenant_hash bigint)
+  returns bigint language plpgsql as $$
+declare
+  holder {schema}.unique_key%rowtype;
+  standing bigint;
+  found_state text;
+  was_locked boolean;
+  -- A finished job counts as a duplicate until this time, even if its history is deleted.
+  lasts_until timestamptz := case when states && '{completed,discarded,cancelled}'
+    then at + unique_for end;
+begin
+  loop
+    was_locked := 'running' = any(states);
+    insert into {schema}.unique_key as u (hash, job_id, enqueued_at, looked_at, kept_until,
+      portable_hash, tenant_hash)
+      values (claim_unique_key.hash, new_job, at, at, lasts_until, claim_unique_key.portable_hash,
+        claim_unique_key.tenant_hash) on conflict do nothing;
+    if found then
+      return null;
+    end if;
+
+    select u.* into holder from {schema}.unique_key u where u.hash = claim_unique_key.hash;
+    -- The key may have been deleted between the two statements, in which case it is free again.
+    continue when not found;
+
+    if unique_for is null or holder.enqueued_at > at - unique_for then
+      if not 'running' = any(states) then
+        if will_change then
+          perform from {schema}.job j
+            where j.id = holder.job_id and j.state = 'pending' for no key update;
+        else
+          perform from {schema}.job j where j.id = holder.job_id and j.state = 'pending' for share;
+        end if;
+        was_locked := found;
+      end if;
+
+      select coalesce(
+          (select {schema}.unique_state(j.id, j.state) from {schema}.job j
+            where j.id = holder.job_id),
+          (select h.state::text from {schema}.job_history h where h.id = holder.job_id limit 1),
+          -- Retention deleted the history, and recorded any final state other than completed.
+          holder.ended_as::text, case when holder.kept_until > at then 'completed' end)
+        into found_state;
+
+      -- The job became pending after the attempt to lock it: try again.
+      continue when found_state = 'pending' and not was_locked;
+      if found_state = any(states) then
+        return holder.job_id;
+      end if;
+    end if;
+
+    if holder.earlier_job_ids is not null then
+      standing := {schema}.standing_earlier(holder.earlier_job_ids, states, at - unique_for,
+        will_change);
+      if standing is not null then
+        return standing;
+      end if;
+    end if;
+
+    update {schema}.unique_key u
+      set job_id = new_job, enqueued_at = at, looked_at = at, kept_until = lasts_until,
+        portable_hash = claim_unique_key.portable_hash, tenant_hash = claim_unique_key.tenant_hash,
+        ended_as = null, earlier_job_ids = nullif(array(
+          select j.id from {schema}.job j where j.id = any(u.earlier_job_ids || u.job_id)
+          order by j.id desc limit 100), '{}')
+      where u.hash = claim_unique_key.hash and u.job_id = holder.job_id;
+    if found then
+      return null;
+    end if;
+  end loop;
+end
+$$;
+
+-- Returns the first of the unfinished `jobs` that counts as a duplicate, locked as in
+-- `claim_unique_key`. If `since` is not null, jobs enqueued before it do not count.
+create or replace function {schema}.standing_earlier(
+  jobs bigint[], states text[], since timestamptz, will_change boolean)
+  returns bigint language plpgsql as $$
+declare
+  standing bigint;
+begin
+  if 'pending' = any(states) then
+    if will_change then
+      select j.id into standing from {schema}.job j
+        where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = 'pending'
+          and (since is null or j.created_at > since)
+        order by j.id limit 1 for no key update;
+    else
+      select j.id into standing from {schema}.job j
+        where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = 'pending'
+          and (since is null or j.created_at > since)
+        order by j.id limit 1 for share;
+    end if;
+  end if;
+
+  if standing is null and 'running' = any(states) then
+    -- A job that was running may have become pending since the previous statement.
+    select j.id into standing from {schema}.job j
+      where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = any(states)
+        and (since is null or j.created_at > since)
+      order by j.id limit 1;
+  end if;
+
+  return standing;
+end
+$$;

@@ -1,0 +1,467 @@
+-- In the target of a move: inserts the rows of `tenant_export.sql`.
+--
+-- The target notes each row in `tenant_move_row` as it inserts it, so a copy can be repeated.
+-- Copies stay held until the source has ended the originals, so no job can run in both databases.
+
+-- Returns the new id of a job. One that has left the history gets an unused id.
+create or replace function {schema}.tenant_job_id(old_id bigint) returns bigint
+  language plpgsql as $$
+declare
+  id bigint := {schema}.tenant_new_id('job', old_id);
+begin
+  if id is null then
+    id := nextval('{schema_in_literal}.job_id_seq');
+    insert into {schema}.tenant_move_row values ('job', tenant_job_id.old_id, id);
+  end if;
+  return id;
+end
+$$;
+
+-- Imports a source. Its first copy replaces what a plan file made here, and a later copy replaces
+-- only an older version. Its row in `tenant_move_row` says whether the move has created it.
+create or replace function {schema}.tenant_import_source(copy jsonb) returns void
+  language plpgsql as $$
+declare
+  c {schema}.source := jsonb_populate_record(null::{schema}.source, copy);
+  is_first boolean;
+begin
+  insert into {schema}.tenant_move_row
+    values ('source', hashtextextended(c.name, 0),
+      (not exists (select from {schema}.source s where s.name = c.name))::integer)
+    on conflict do nothing;
+  is_first := found;
+  insert into {schema}.source as s select c.*
+    on conflict (name) do update
+      set (settings, large_body_bytes_max, key_id, sealed, old_secret_expires_at, revision,
+        updated_at)
+        = (c.settings, c.large_body_bytes_max, c.key_id, c.sealed, c.old_secret_expires_at,
+          gen_random_uuid(), c.updated_at)
+      where s.tenant = c.tenant and (is_first or s.updated_at < c.updated_at);
+end
+$$;
+
+-- Imports an endpoint. An endpoint of a plan file is in every database, but its secrets, its state
+-- and what the tenant has entered are not. So the copy replaces it. The caller binds the secrets to
+-- their new ids.
+create or replace function {schema}.tenant_import_endpoint(copy jsonb) returns bigint
+  language plpgsql as $$
+declare
+  n {schema}.endpoint := jsonb_populate_record(null::{schema}.endpoint, copy);
+  s {schema}.endpoint_secret;
+begin
+  select p.id into n.id from {schema}.applied a join {schema}.endpoint p on p.id = a.endpoint_id
+    where jsonb_build_array(a.file, a.name) = copy -> 'planned' and p.tenant = n.tenant;
+  if found then
+    execute format(
+      'update %1$s.endpoint p set (%2$s) = (select %2$s from (select ($1).*) c) where '
+      'p.id = ($1).id',
+      {schema_literal}, (select string_agg(quote_ident(k), ', ')
+        from jsonb_object_keys(to_jsonb(n) - 'id') k)) using n;
+    delete from {schema}.endpoint_glob g where g.endpoint_id = n.id;
+    delete from {schema}.endpoint_secret o where o.endpoint_id = n.id;
+  else
+    n.id := nextval('{schema_in_literal}.endpoint_id_seq');
+    insert into {schema}.endpoint select n.*;
+    insert into {schema}.applied (file, section, name, endpoint_id)
+      select copy #>> '{planned,0}', 'endpoints', copy #>> '{planned,1}', n.id
+      where copy -> 'planned' <> 'null'
+      on conflict do nothing;
+  end if;
+
+  insert into {schema}.endpoint_glob select distinct n.tenant, unnest(n.globs), n.id;
+  insert into {schema}.tenant_move_row values ('headers', (copy ->> 'id')::bigint, n.id);
+  for s in
+    select * from jsonb_populate_recordset(null::{schema}.endpoint_secret, copy -> 'secrets')
+  loop
+    insert into {schema}.tenant_move_row
+      values ('secret', s.id, nextval('{schema_in_literal}.endpoint_secret_id_seq'))
+      returning new_id, n.id into s.id, s.endpoint_id;
+    insert into {schema}.endpoint_secret select s.*;
+  end loop;
+
+  return n.id;
+end
+$$;
+
+create or replace function {schema}.tenant_delete_event(seq bigint, occurred_at timestamptz)
+  returns void language sql as $$
+  delete from {schema}.fanout_failure f where f.seq = tenant_delete_event.seq;
+  delete from {schema}.fanout f
+    where f.seq = tenant_delete_event.seq and f.occurred_at = tenant_delete_event.occurred_at;
+  delete from {schema}.event e
+    where e.seq = tenant_delete_event.seq and e.occurred_at = tenant_delete_event.occurred_at
+$$;
+
+-- Imports a row of `record_key`. A writer may have repeated the event here before this row arrived.
+-- That repetition is still held, and is deleted in favour of the copy.
+create or replace function {schema}.tenant_import_record_key(k {schema}.record_key) returns void
+  language plpgsql as $$
+declare
+  known {schema}.record_key;
+begin
+  insert into {schema}.record_key select k.* on conflict do nothing;
+  if found then
+    return;
+  end if;
+  select * into known from {schema}.record_key o where o.id = k.id for update;
+  if known.occurred_at = k.occurred_at or known.content_hash = k.content_hash
+      and exists (select from {schema}.tenant_held_events() f where f.seq = known.seq) then
+    perform {schema}.tenant_delete_event(known.seq, known.occurred_at)
+      where known.occurred_at <> k.occurred_at;
+    update {schema}.record_key o set seq = k.seq, occurred_at = k.occurred_at where o.id = k.id;
+  end if;
+end
+$$;
+
+-- Imports an event and holds it. An event that was fanned out is held too, so that retention keeps
+-- it until its jobs arrive. Its fan-out lists the job 0 until then, and has the version 0, because
+-- no routing here has decided it.
+create or replace function {schema}.tenant_import_event(copy jsonb) returns bigint
+  language plpgsql as $$
+declare
+  e {schema}.event := jsonb_populate_record(null::{schema}.event, copy - 'data');
+  k {schema}.record_key;
+begin
+  -- A move before schema 63 left its events behind, and their tenant may now return.
+  perform {schema}.tenant_delete_event(o.seq, o.occurred_at) from {schema}.event o
+    where o.id = e.id and o.occurred_at = e.occurred_at;
+
+  e.data := (copy ->> 'data')::jsonb;
+  {draw_event_seq(variable => e.seq)};
+  insert into {schema}.event select e.*;
+  perform {schema}.tenant_hold_event(e.seq, e.occurred_at, e.tenant, e.key);
+
+  if copy -> 'is_owed' = 'false' then
+    insert into {schema}.fanout (seq, occurred_at, fanned_out_at, routing_version, skipped,
+      subscription_ids, job_ids)
+    select e.seq, e.occurred_at, coalesce((copy #>> '{fanout,fanned_out_at}')::timestamptz, now()),
+      0, copy #> '{fanout,skipped}' is not distinct from 'true', coalesce(array_agg(s.id), '{}'),
+      coalesce(array_agg(0), '{}')
+    from {schema}.subscription s
+    where s.name = any({schema}.texts_of(copy #> '{fanout,names}')) and s.deleted_at is null;
+  end if;
+
+  for k in
+    select * from jsonb_populate_recordset(null::{schema}.record_key, copy -> 'record_keys')
+  loop
+    k.seq := e.seq;
+    perform {schema}.tenant_import_record_key(k);
+  end loop;
+
+  if copy -> 'inbox' <> '[]' then
+    insert into {schema}.inbox
+      select * from jsonb_populate_recordset(null::{schema}.inbox, copy -> 'inbox')
+      on conflict do nothing;
+  end if;
+
+  return e.seq;
+end
+$$;
+
+-- Inserts a step of the job `j`. Its lease and the position of its search mean nothing here, so an
+-- open wait searches from the start, and a condition is checked again.
+create or replace function {schema}.tenant_import_step(j {schema}.job, w {schema}.job_step)
+  returns void language plpgsql as $$
+declare
+  heard jsonb := {schema}.copied_event(w);
+begin
+  w.job_id := j.id;
+  w.lease_token := null;
+  w.listed_up_to := null;
+  w.search_seq := null;
+
+  -- An event without a tenant does not move, but must not count again when the job returns to it.
+  w.event_seq := {schema}.tenant_new_id('event', w.event_seq);
+  if w.event_seq is null and heard ->> 'tenant' = '' then
+    w.event_seq := (select e.seq from {schema}.event e
+      where e.id = (heard ->> 'id')::uuid and e.occurred_at = w.event_occurred_at limit 1);
+  end if;
+
+  -- The copy has lost the JSON null that stands for a timeout.
+  if w.kind = 'condition' and w.finished_at is not null then
+    w.output := coalesce(w.output, 'null');
+  end if;
+
+  insert into {schema}.job_step select w.*;
+  if j.state = 'pending' and w.finished_at is null and w.subject_hash is not null then
+    perform {schema}.await_types(w, greatest(w.due_at, now()));
+  end if;
+end
+$$;
+
+-- Inserts a job's attempts, steps and log, and names it in its event's fan-out.
+create or replace function {schema}.tenant_import_job_parts(j {schema}.job, copy jsonb) returns void
+  language plpgsql as $$
+declare
+  a {schema}.job_attempt;
+  w {schema}.job_step;
+begin
+  if j.origin = 'fanout' and j.key is null then
+    update {schema}.fanout f
+      set job_ids[array_position(f.subscription_ids, j.subscription_id)] = j.id
+      where f.seq = j.event_seq and f.occurred_at = j.event_occurred_at
+        and j.subscription_id = any(f.subscription_ids);
+  end if;
+
+  for a in
+    select * from jsonb_populate_recordset(null::{schema}.job_attempt, copy -> 'attempts')
+  loop
+    a.job_id := j.id;
+    insert into {schema}.job_attempt select a.*;
+  end loop;
+
+  for w in select * from jsonb_populate_recordset(null::{schema}.job_step, copy -> 'steps') loop
+    perform {schema}.tenant_import_step(j, w);
+  end loop;
+
+  insert into {schema}.log_entry (job_id, at, number, attempt, bytes_so_far, dropped, level, data)
+    select j.id, e.at, e.number, e.attempt, e.bytes_so_far, e.dropped, e.level, e.data::jsonb
+    from jsonb_to_recordset(copy -> 'log') e(at timestamptz, number integer, attempt integer,
+      bytes_so_far integer, dropped integer, level text, data text);
+end
+$$;
+
+-- Imports a job, and returns its new id. An unfinished job gets its lane when it is released.
+-- Returns null for a delivery whose endpoint is gone, and for an unfinished one whose event is
+-- gone.
+create or replace function {schema}.tenant_import_job(copy jsonb) returns bigint
+  language plpgsql as $$
+declare
+  j {schema}.job := jsonb_populate_record(null::{schema}.job,
+    copy - '{lane_id,place,key_hashes,key_lanes,arguments,behind_job_id}'::text[]);
+  h {schema}.job_history;
+  is_webhook boolean := copy ->> 'name' = 'webhook.delivery';
+begin
+  select s.id into j.subscription_id from {schema}.subscription s
+  where s.name = copy ->> 'name' and s.deleted_at is null;
+  if not found then
+    perform {schema}.refuse('PR007', 'kind', format('%s is not declared', copy ->> 'name'),
+      'Declare it, and repeat the move.');
+  end if;
+
+  j.id := nextval('{schema_in_literal}.job_id_seq');
+  j.arguments := (copy ->> 'arguments')::jsonb;
+  j.event_seq := {schema}.tenant_new_id('event', j.event_seq);
+  if is_webhook then
+    j.key := {schema}.tenant_new_id('endpoint', j.key::bigint);
+  end if;
+
+  if is_webhook and j.key is null then
+    return null;
+  elsif j.event_seq is null and j.event_occurred_at is not null then
+    if j.state = 'pending' then
+      return null;
+    end if;
+    -- The event has expired, so any unused number stands for it.
+    j.event_seq := nextval('{schema_in_literal}.event_seq');
+  end if;
+
+  if j.state = 'pending' then
+    insert into {schema}.job select j.*;
+  else
+    h := jsonb_populate_record(null::{schema}.job_history, copy - '{arguments,output}'::text[]);
+    select j.id, j.subscription_id, j.event_seq, j.key, j.arguments, (copy ->> 'output')::jsonb
+      into h.id, h.subscription_id, h.event_seq, h.key, h.arguments, h.output;
+    insert into {schema}.job_history select h.*;
+  end if;
+
+  perform {schema}.tenant_import_job_parts(j, copy);
+
+  -- Translates how far the job has fanned out to endpoints. The endpoints of a plan file keep their
+  -- ids, so the order may change. In doubt, an endpoint gets a second webhook rather than none.
+  if copy -> 'after_endpoint' <> 'null' then
+    insert into {schema}.endpoint_fanout
+      select j.id, coalesce(min(r.new_id)
+        filter (where r.old_id > (copy ->> 'after_endpoint')::bigint) - 1, max(r.new_id))
+      from {schema}.tenant_move_row r where r.kind = 'endpoint' having count(*) > 0;
+  end if;
+
+  return j.id;
+end
+$$;
+
+-- Imports a member of the group with this new id.
+create or replace function {schema}.tenant_import_member(copy jsonb, group_id bigint) returns void
+  language plpgsql as $$
+declare
+  b {schema}.group_member := jsonb_populate_record(null::{schema}.group_member, copy - 'output');
+begin
+  b.group_id := group_id;
+  b.job_id := {schema}.tenant_job_id(b.job_id);
+  b.output := (copy ->> 'output')::jsonb;
+  insert into {schema}.group_member select b.* where tenant_import_member.group_id is not null
+    on conflict do nothing;
+  perform {schema}.tenant_resume_cancelling(group_id);
+end
+$$;
+
+-- Has engines go through a cancelled group again. The source may not have reached all its members,
+-- and the other database's part of a merged group has not been cancelled at all.
+create or replace function {schema}.tenant_resume_cancelling(group_id bigint) returns void
+  language plpgsql as $$
+declare
+  g {schema}.job_group;
+begin
+  select * into g from {schema}.job_group o
+    where o.id = group_id and o.cancelled_at is not null and o.finished_at is null
+    for no key update;
+  if found and g.cancel_from is distinct from 0 then
+    update {schema}.job_group u set cancel_from = 0 where u.id = g.id;
+    insert into {schema}.group_call (group_id) values (g.id);
+  end if;
+end
+$$;
+
+-- Imports a group. It is merged with an unfinished group of the same name, because the application
+-- may have added to the group here meanwhile, or closed it.
+create or replace function {schema}.tenant_import_group(copy jsonb) returns bigint
+  language plpgsql as $$
+declare
+  g {schema}.job_group := jsonb_populate_record(null::{schema}.job_group, copy);
+begin
+  -- A move before schema 63 left its finished groups behind, and a repeated `close_group` creates
+  -- an empty one.
+  with left_behind as (
+    delete from {schema}.job_group o
+      where o.tenant = g.tenant and o.name = g.name and (o.finished_at is not null
+      or g.finished_at is not null and not exists (
+        select from {schema}.group_member b where b.group_id = o.id))
+    returning o.id)
+  delete from {schema}.group_member b where b.group_id = (select l.id from left_behind l);
+
+  insert into {schema}.job_group as u (created_at, closed_at, finished_at, tenant, name,
+    type, counts, cancelled_at, is_detached, owner_hashes)
+    values (g.created_at, g.closed_at, g.finished_at, g.tenant, g.name, g.type, g.counts,
+      g.cancelled_at, g.is_detached, g.owner_hashes)
+    on conflict (tenant, name) do update
+      set closed_at = coalesce(u.closed_at, g.closed_at), type = coalesce(u.type, g.type),
+      cancelled_at = coalesce(u.cancelled_at, g.cancelled_at),
+      finished_at = null, counts = null, awaited_job_id = null
+    returning u.id into g.id;
+
+  perform {schema}.tenant_resume_cancelling(g.id);
+  perform {schema}.tenant_import_member(b, g.id) from jsonb_array_elements(copy -> 'members') b;
+  return g.id;
+end
+$$;
+
+-- Copies the hold, the limits and the spent rate of a key or tenant.
+create or replace function {schema}.tenant_import_lane(copy jsonb) returns bigint
+  language plpgsql as $$
+declare
+  c {schema}.lane := jsonb_populate_record(null::{schema}.lane, copy);
+begin
+  if copy ->> 'name' = 'webhook.delivery' then
+    c.key := {schema}.tenant_new_id('endpoint', c.key::bigint);
+  end if;
+
+  insert into {schema}.lane as l (id, subscription_id, tenant, key, held, held_reason, held_job_id,
+      held_at, held_until, running_max, rate_jobs, rate_per_ms, token_at, bucket_full_at)
+    select {schema}.lane_of(s.id, s.lane_by, c.tenant, c.key), s.id, c.tenant, c.key, c.held,
+      c.held_reason, {schema}.tenant_new_id('job', c.held_job_id), c.held_at, c.held_until,
+      c.running_max, c.rate_jobs, c.rate_per_ms, c.token_at, c.bucket_full_at
+    from {schema}.subscription s
+    where s.name = copy ->> 'name' and s.deleted_at is null and s.lane_by <> 'subscription'
+      and c.key is not null
+    on conflict (id) do update
+      set (tenant, key, held, held_reason, held_job_id, held_at, held_until, running_max, rate_jobs,
+          rate_per_ms, token_at, bucket_full_at, version)
+        = (c.tenant, c.key, c.held, c.held_reason, excluded.held_job_id, c.held_at, c.held_until,
+          c.running_max, c.rate_jobs, c.rate_per_ms, c.token_at, c.bucket_full_at, l.version + 1)
+    returning l.id into c.id;
+
+  return c.id;
+end
+$$;
+
+-- Inserts one copy. Returns its new id, if it has one.
+create or replace function {schema}.tenant_import_row(kind text, copy jsonb) returns bigint
+  language plpgsql as $$
+begin
+  case kind
+  when 'event' then return {schema}.tenant_import_event(copy);
+  when 'job' then return {schema}.tenant_import_job(copy);
+  when 'endpoint' then return {schema}.tenant_import_endpoint(copy);
+  when 'group' then return {schema}.tenant_import_group(copy);
+  when 'lane' then return {schema}.tenant_import_lane(copy);
+  when 'source' then perform {schema}.tenant_import_source(copy);
+  when 'unique_key' then perform {schema}.tenant_import_unique_key(copy);
+  when 'schedule' then perform {schema}.tenant_import_schedule(copy);
+  when 'former_endpoint' then
+    insert into {schema}.former_endpoint (tenant, hash)
+      values (copy ->> 'tenant', (copy ->> 'hash')::bytea) on conflict do nothing;
+  when 'backlog_limit' then
+    perform {schema}.limit_backlog('tenant', copy ->> 'name', (copy ->> 'backlog_max')::integer);
+  when 'group_member' then
+    perform {schema}.tenant_import_member(copy,
+      {schema}.tenant_new_id('group', (copy ->> 'group_id')::bigint));
+  end case;
+
+  return null;
+end
+$$;
+
+-- Deletes what the tenant has deleted in the source, but this database still has from an earlier
+-- stay or an earlier copy: sources when their export arrives, and the endpoints of plan files after
+-- the last export.
+create or replace function {schema}.tenant_delete_stale(export jsonb) returns void
+  language plpgsql as $$
+declare
+  m {schema}.tenant_move := {schema}.tenant_moving();
+  left_at timestamptz := (select max(o.finished_at) from {schema}.tenant_move o
+    where o.tenant_hash = m.tenant_hash);
+begin
+  delete from {schema}.source s
+    where export ->> 'kind' = 'source' and {schema}.tenant_moves(s.tenant, m.tenant, m.shard)
+      and s.name not in (select p #>> '{1,name}' from jsonb_array_elements(export -> 'rows') p)
+      and (s.updated_at < left_at
+        or {schema}.tenant_new_id('source', hashtextextended(s.name, 0)) is not null);
+  delete from {schema}.endpoint n using {schema}.applied a
+    where export #>> '{next,pass}' = 'copied' and a.endpoint_id = n.id and n.created_at < left_at
+      and {schema}.tenant_moves(n.tenant, m.tenant, m.shard)
+      and n.id not in (select r.new_id from {schema}.tenant_move_row r where r.kind = 'endpoint');
+end
+$$;
+
+-- Inserts those rows of an export that this database lacks, and notes where the copy continues.
+-- Returns the old and new id of each. An unfinished job's note has its place in the source, for its
+-- release.
+create or replace function {schema}.tenant_import(export jsonb) returns jsonb language plpgsql
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
+declare
+  kind text := export ->> 'kind';
+  pair record;
+  id bigint;
+  ids jsonb[] := '{}';
+begin
+  perform set_config('postrider.moving', 'on', true);
+  for pair in select (p ->> 0)::bigint as old_id, p -> 1 as copy
+      from jsonb_array_elements(export -> 'rows') p loop
+    id := {schema}.tenant_new_id(kind, pair.old_id);
+    if id is null and pair.copy <> 'null' then
+      id := {schema}.tenant_import_row(kind, pair.copy);
+      insert into {schema}.tenant_move_row
+        select kind, pair.old_id, id, case when pair.copy ->> 'state' = 'pending'
+          then coalesce(pair.copy ->> 'event_seq', pair.copy ->> 'place',
+            pair.copy ->> 'id')::bigint end
+        where id is not null;
+    end if;
+    ids := array_append(ids, jsonb_build_array(pair.old_id, id));
+  end loop;
+
+  perform {schema}.tenant_delete_stale(export);
+  update {schema}.tenant_move m
+    set pass = export #>> '{next,pass}', after_key = export #>> '{next,after_key}'
+    where m.finished_at is null and export ? 'next';
+  return to_jsonb(ids);
+end
+$$;
+
+-- Returns the old and new ids of the next copied jobs above the old id `after`.
+create or replace function {schema}.tenant_copied_jobs(request jsonb) returns jsonb
+  language sql set enable_seqscan = off set jit = off as $$
+  select to_jsonb(array(
+    select jsonb_build_array(r.old_id, r.new_id) from {schema}.tenant_move_row r
+    where r.kind = 'job' and r.old_id > (request ->> 'after')::bigint
+    order by r.old_id limit {schema}.tenant_rows_max()))
+$$;

@@ -1,0 +1,220 @@
+-- Runs the steps of a move in short transactions, and holds the work from before its triggers.
+--
+-- A step is a list of passes, and a pass is a function `tenant_pass_NAME` that reads the next rows
+-- after the move's `after_key`. It returns the `last` key that it read, which is null at its end,
+-- or what it `waits_for` if the same rows must be read again. The move's row keeps the progress, so
+-- any command can continue.
+
+-- Continues a step. Returns null at its end, and otherwise what it waits for. If the plan is
+-- `in_steps`, it returns 'more rows' after each part. Programs before schema 63 expect all of it in
+-- one call.
+create or replace function {schema}.tenant_advance(plan jsonb, passes text[]) returns jsonb
+  language plpgsql
+  set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+  set timezone = 'UTC' as $$
+declare
+  m {schema}.tenant_move;
+  progress record;
+  next_pass text;
+begin
+  loop
+    select * into m from {schema}.tenant_move u
+      where u.id = (plan ->> 'id')::uuid and u.finished_at is null for no key update;
+    if not found then
+      return null;
+    elsif (m.pass = any(passes)) is not true then
+      m.pass := passes[1];
+      m.after_key := null;
+    end if;
+
+    execute format('select * from %s.%I($1)', {schema_literal}, 'tenant_pass_' || m.pass)
+      into progress using m;
+    if progress.waits_for is not null then
+      return to_jsonb(progress.waits_for);
+    end if;
+
+    next_pass := case when progress.last is null then passes[array_position(passes, m.pass) + 1]
+      else m.pass end;
+    update {schema}.tenant_move u set pass = coalesce(next_pass, m.pass), after_key = progress.last
+      where u.id = m.id;
+
+    if next_pass is null then
+      return null;
+    elsif plan ? 'in_steps' then
+      return '"more rows"';
+    end if;
+  end loop;
+end
+$$;
+
+-- Returns the moving tenant's ids among the next rows of the table `source`, in order.
+create or replace function {schema}.tenant_window(
+  m {schema}.tenant_move, source text, out last text, out ids bigint[])
+  language plpgsql as $$
+begin
+  execute format('with scanned as materialized (
+        select t.%3$I as id, t.tenant from %1$s.%2$I t where t.%3$I > $1 order by 1 limit $2
+      ), moving as materialized (
+        select d.tenant from (select distinct tenant from scanned offset 0) d where %1$s.tenant_moves(d.tenant, $3, $4))
+      select (select max(id) from scanned having count(*) = $2),
+        array(select id from scanned where tenant = any(array(table moving)) order by id)',
+      {schema_literal}, source, case source when 'event' then 'seq' else 'id' end)
+    into last, ids
+    using coalesce(m.after_key, '-9223372036854775808')::bigint, {schema}.tenant_rows_max(),
+      m.tenant, m.shard;
+end
+$$;
+
+-- Holds the events that await fan-out. The newest go first, so that none overtakes a held one of
+-- its key.
+create or replace function {schema}.tenant_pass_hold_events(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language plpgsql as $$
+declare
+  below bigint := coalesce(m.after_key::bigint, 9223372036854775807);
+  lowest bigint := (
+    select w.seq from (
+      (select o.seq from {schema}.owed o where o.seq < below
+        order by 1 desc limit {schema}.tenant_rows_max())
+      union all
+      (select f.seq from {schema}.fanout_failure f where f.seq < below
+        order by 1 desc limit {schema}.tenant_rows_max())) w
+    order by 1 desc offset {schema}.tenant_rows_max() - 1 limit 1);
+begin
+  perform {schema}.tenant_hold_event(x.seq, x.occurred_at, x.tenant, x.key) from (
+    select o.seq, o.occurred_at, e.tenant, e.key
+    from {schema}.owed o, {schema}.event_at(o.seq, o.occurred_at) e
+    where o.seq >= coalesce(lowest, 0) and o.seq < below
+      and {schema}.tenant_moves(e.tenant, m.tenant, m.shard)
+    order by o.seq for update of o) x;
+  -- This statement also sees the events that a relay has set aside meanwhile.
+  update {schema}.fanout_failure f
+    set retry_at = 'infinity', is_behind = false, poisoned_at = null, attempts = 0, type = ''
+    where f.seq >= coalesce(lowest, 0) and f.seq < below and f.type is distinct from ''
+      and {schema}.tenant_moves(f.tenant, m.tenant, m.shard);
+  last := lowest;
+end
+$$;
+
+create or replace function {schema}.tenant_pass_split_batches(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language plpgsql as $$
+declare
+  ids bigint[];
+begin
+  select * into last, ids from {schema}.tenant_batch_window(m, 'job');
+  perform {schema}.split_off(ids, null, false, true);
+end
+$$;
+
+-- Returns those of the tenant's jobs that must be held and are not. The planner inlines this
+-- function.
+create or replace function {schema}.tenant_unheld_jobs(ids bigint[]) returns setof {schema}.job
+  language sql stable as $$
+  select * from {schema}.job j
+  where j.id = any(ids) and j.due_at < (select {schema}.tenant_horizon()) and {can_move(row => j)}
+    and (j.subscription_id in (select s.id from {schema}.subscription s
+      where {schema}.tenant_subscription_moves(s.id))) is true
+$$;
+
+create or replace function {schema}.tenant_hold_jobs(ids bigint[]) returns void language sql as $$
+  update {schema}.job j set due_at = j.due_at + {schema}.tenant_delay()
+  where j.id = any(array(select u.id from {schema}.tenant_unheld_jobs(ids) u))
+    and j.state = 'pending' and j.due_at < (select {schema}.tenant_horizon())
+$$;
+
+create or replace function {schema}.tenant_pass_hold_jobs(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language plpgsql as $$
+declare
+  ids bigint[];
+begin
+  select * into last, ids from {schema}.tenant_window(m, 'job');
+  perform {schema}.tenant_hold_jobs(ids);
+end
+$$;
+
+create or replace function {schema}.tenant_pass_await_jobs(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language plpgsql as $$
+declare
+  ids bigint[];
+begin
+  select * into last, ids from {schema}.tenant_window(m, 'job');
+  perform {schema}.tenant_hold_jobs(ids);
+  select format('job %s, which is running', j.id) into waits_for
+    from {schema}.tenant_unheld_jobs(ids) j
+    order by j.id limit 1;
+end
+$$;
+
+-- Takes held jobs out of the lanes in which they would block other tenants.
+create or replace function {schema}.tenant_pass_clear_lanes(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language plpgsql as $$
+declare
+  ids bigint[];
+begin
+  select * into last, ids from {schema}.tenant_window(m, 'job');
+  with blocking as materialized (
+    select j.id, j.subscription_id, j.lane_id from {schema}.job j
+    where j.id = any(ids) and j.due_at > {schema}.tenant_horizon() and j.lane_id is not null
+      and {schema}.shares_lanes(j.subscription_id)
+  ), freed as (
+    update {schema}.job j set lane_id = null, place = null
+      where j.id = any(array(select b.id from blocking b))
+  )
+  {call_lanes(jobs => blocking, due_at => now())};
+end
+$$;
+
+-- Waits for any `tenant_obstacle` that has appeared since the move began.
+create or replace function {schema}.tenant_pass_await_obstacles(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language sql as $$
+  select null::text, {schema}.tenant_obstacle(m.tenant, m.shard)
+$$;
+
+-- In the source: holds the work from before the triggers, and waits for the running jobs.
+create or replace function {schema}.tenant_freeze(plan jsonb) returns jsonb language plpgsql as $$
+declare
+  m {schema}.tenant_move := {schema}.tenant_moving();
+begin
+  perform set_config('postrider.moving', 'on', true);
+  -- Each stage is held before the next, so that no work slips between them.
+  return coalesce(
+    {schema}.tenant_advance(plan,
+      '{hold_events,split_batches,hold_jobs,await_jobs,clear_lanes,await_obstacles}'),
+    -- Programs before schema 63 copy no lanes.
+    (select to_jsonb(format('the release of the %s key %s', l.held, to_json(l.key)))
+      from {schema}.lane l
+      where not plan ? 'in_steps' and l.held in ('parked', 'paused')
+        and {schema}.tenant_moves(l.tenant, m.tenant, m.shard) limit 1));
+end
+$$;
+
+create or replace function {schema}.tenant_pass_refuse_work(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language plpgsql as $$
+begin
+  update {schema}.tenant_move u set switched_at = now() where u.id = m.id and u.switched_at is null;
+  perform {schema}.tenant_put_triggers() where found;
+end
+$$;
+
+create or replace function {schema}.tenant_pass_split_history(
+  m {schema}.tenant_move, out last text, out waits_for text)
+  language plpgsql as $$
+declare
+  ids bigint[];
+begin
+  select * into last, ids from {schema}.tenant_batch_window(m, 'job_history');
+  perform {schema}.split_off_completed(ids) where ids <> '{}';
+end
+$$;
+
+-- In the source: refuses new work, so that what is held is complete, and gives each job a row to
+-- copy.
+create or replace function {schema}.tenant_switch(plan jsonb) returns jsonb language sql as $$
+  select {schema}.tenant_advance(plan, '{refuse_work,split_history}')
+$$;

@@ -1,0 +1,68 @@
+-- What inner areas call of Citus: whether this database is a coordinator or a shard.
+
+-- Returns `citus_call`, which exists once `postrider citus install` has run.
+create or replace function {schema}.citus_router() returns regprocedure language sql stable as $$
+  select p.oid::regprocedure from pg_proc p
+  where p.proname = 'citus_call' and p.pronamespace = {schema_literal}::regnamespace
+$$;
+
+create or replace function {schema}.citus_is_coordinator() returns boolean
+  language plpgsql stable as $$
+begin
+  if to_regclass('pg_catalog.pg_dist_local_group') is null then
+    return false;
+  end if;
+  return (select g.groupid = 0 from pg_dist_local_group g);
+end
+$$;
+
+-- Returns the shard of a tenant, in the oldest of the tables by which calls are routed. Null: it is
+-- empty, and the distribution column is no text. Errors are not caught, because Citus sends each
+-- savepoint to the nodes. `get_shard_id_for_distribution_column` would need the right to read that
+-- table.
+create or replace function {schema}.citus_shard(tenant text) returns bigint
+  language plpgsql stable strict as $$
+declare
+  router oid := {schema}.citus_router();
+  type record;
+  hash integer;
+  relation regclass := (
+    select s.logicalrelid from pg_dist_shard s join pg_dist_partition p using (logicalrelid)
+    where p.colocationid = (select o.colocationid from pg_dist_object o
+      where o.classid = 'pg_proc'::regclass and o.objid = router)
+    order by s.shardid limit 1);
+begin
+  if relation is null then
+    raise object_not_in_prerequisite_state
+      using message = 'the tables by which events were routed are gone',
+      hint = 'Run `postrider citus install`.';
+  end if;
+  select format_type(t.oid, -1) as name, t.typcategory = 'S' as is_text into type
+    from pg_proc p join pg_type t on t.oid = p.proargtypes[0] where p.oid = router;
+  if tenant = '' and not type.is_text then
+    return null;
+  end if;
+  execute format('select worker_hash($1::%s)', type.name) into hash using tenant;
+  return (select s.shardid from pg_dist_shard s where s.logicalrelid = relation
+    and case when s.logicalrelid = relation
+      then hash between s.shardminvalue::integer and s.shardmaxvalue::integer end);
+end
+$$;
+
+-- Refuses a trigger that would record on another node than the one that stores the row.
+create or replace function {schema}.citus_check_capture(relation regclass, is_watch boolean)
+  returns void language plpgsql as $$
+begin
+  if to_regclass('pg_catalog.pg_dist_partition') is null then
+    return;
+  elsif exists (select from pg_dist_partition p where p.logicalrelid = relation) then
+    perform {schema}.refuse('PR002', 'table', format('table: %s is distributed by Citus', relation),
+      'Run `postrider citus install`, and call record in the transactions that write to it; '
+      'see docs/operating/citus.md.');
+  elsif is_watch and {schema}.citus_router() is not null then
+    perform {schema}.refuse('PR002', 'table',
+      format('table: %s cannot be watched, because Citus routes events', relation),
+      'Call record in the transactions that write to it; see docs/operating/citus.md.');
+  end if;
+end
+$$;

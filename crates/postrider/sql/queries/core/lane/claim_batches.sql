@@ -1,0 +1,49 @@
+-- Claims due jobs of one batched subscription with order, and puts them under one new lease.
+-- `functions/core/order/key_lanes.sql` explains how, and `claim_lanes` the terms.
+--
+-- Parameters:
+--   :session        uuid         the session that claims
+--   :subscriptions  integer[]    those that the process handles
+--   :jobs_max       integer      the most jobs to claim
+--   :surplus        integer      how many more may come, so that the first batch stays whole
+--   :scan_bound     timestamptz  the earliest turn to look for
+--   :may_pipeline   integer[]    the subscriptions whose consumer can take several jobs of a key
+--   :last_token     bigint       for the owner of a stream, the latest lease that it has received
+--   :keys_away      bigint[]     for that owner, the lanes of the keys of which it wants no jobs
+--
+-- Indexes: lane_turn, job_place_in_lane. The backlog behind a lane's first jobs is never read.
+--
+-- Always one row, like that of `claim_lanes`. `has_runs` says whether a key may have several jobs.
+-- `lease_batches` reads the jobs after the commit.
+-- Frequent: keeps its plan behind a pooler.
+with {pick_lanes(
+  session => :session,
+  subscriptions => :subscriptions,
+  scan_bound => :scan_bound,
+  which => s.batch_max is not null)},
+
+claimed as materialized (
+  select c.lease_token, c.next_turn_at, r.has_runs, s.max_attempts, s.backoff, s.timeout_ms,
+    s.lane_on_failure, s.former_names
+  from {schema}.subscription s
+  cross join lateral (select s.is_pipelined is true and s.id = any(:may_pipeline) as has_runs) r
+  cross join {schema}.claim_by_key(
+    :session, s.id, :jobs_max, :surplus, r.has_runs, s.sink not in ('handler', 'pull'),
+    (select turn_at from pick), (select at from moment), :last_token, :keys_away) c
+  where s.id = (select id from pick)
+)
+
+-- Other subscriptions with a turn wait a moment after a claim that got nothing, because the next
+-- might pick the same.
+select (p.with_turn > 1 and c.lease_token is not null or c.next_turn_at <= m.at) is true
+    as has_more,
+  p.first_turn_at as turn_at, 0::bigint as more,
+  least(
+    ({next_turn_us(subscriptions => :subscriptions, after => m.at)}),
+    (extract(epoch from c.next_turn_at - m.at) * 1000000)::bigint,
+    case when p.with_turn > 1 then 5000 end) as next_turn_us,
+  c.lease_token, c.has_runs, c.max_attempts, c.backoff, c.timeout_ms, c.lane_on_failure,
+  c.former_names, true as is_batched
+from moment m
+left join pick p on true
+left join claimed c on true

@@ -1,0 +1,13 @@
+-- Bids for a stream, or renews the rank of its owner. `streams.sql` has the rules.
+--
+-- Parameters:
+--   :session       uuid
+--   :subscription  integer
+--   :rank          smallint
+--
+-- Indexes: stream_pkey, session_pkey, lease_pkey. Always one row. Every later lease has a token
+-- above `last_token`.
+select (t.session_id = :session and t.rank is not null) is true as is_owner,
+  {is_clear(stream => t)} as is_clear, t.rank as owner_rank,
+  (date_part('epoch', clock_timestamp()) * 1000 - 1000)::bigint * 4096 as last_token
+from {schema}.bid_for_stream(:session, :subscription, :rank) t
