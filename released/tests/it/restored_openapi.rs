@@ -11,7 +11,7 @@ use crate::release::{RELEASES, Restored};
 const DEPTH_MAX: usize = 12;
 
 /// Where two releases disagree, the later one holds. These are the differences from the earlier
-/// one, by its schema version; docs/operating/upgrading.md lists them for users.
+/// one, by its schema version; docs/operating/upgrading-from-0-1.md lists them for users.
 const LOST: [(i32, &str); 6] = [
     (26, "GET /v1/deliveries: no longer takes state after endpoint"),
     (26, "GET /v1/events: no longer takes state after subject"),
