@@ -17,7 +17,7 @@
  */
 
 // Loading blocks until the database exists. A top-level `await` would rule out `require`, and would
-// not hold up the imports that follow this one.
+// not delay the imports that follow this one.
 
 import { MessageChannel, receiveMessageOnPort, Worker as Thread } from "node:worker_threads";
 import { exited, findProgram, notStarted, variables } from "./app/program.js";

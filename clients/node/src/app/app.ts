@@ -60,9 +60,9 @@ const HEALTH_EVERY_MS = 1_000;
  */
 export interface AppOptions<Strict extends boolean = boolean> {
   /**
-   * The name of the app. Programs with one name count as versions of one app: if one version has
-   * declared a job kind and the next does not, that kind is reported as dropped. {@link App.start}
-   * also needs a name to replace the app's earlier worker after a hot reload.
+   * The name of the app. Programs with one name count as versions of one app: if one app version
+   * has declared a job kind and the next does not, that kind is reported as dropped.
+   * {@link App.start} also needs a name to replace the app's earlier worker after a hot reload.
    *
    * By default the app has no name. Programs then count as one app if they share a handler.
    */
@@ -82,20 +82,20 @@ export interface AppOptions<Strict extends boolean = boolean> {
   password?: PasswordCallback | undefined;
 
   /**
-   * The PostgreSQL schema that holds Postrider's tables and functions. Its name has 1 to 63 bytes.
+   * The PostgreSQL schema that has Postrider's tables and functions. Its name has 1 to 63 bytes.
    * @defaultValue The environment variable `POSTRIDER_SCHEMA`, or else `"postrider"`
    */
   schema?: string | undefined;
 
   /**
-   * Further databases that the app's workers serve. `job.database` then says which one holds a job.
+   * Further databases that the app's workers serve. `job.database` then says which one has a job.
    * By default, the environment variables that begin with `POSTRIDER_FLEET` name the fleet. Without
    * those, the app serves one database.
    */
   fleet?: Fleet | undefined;
 
   /**
-   * Turns on the rules that programs for earlier versions cannot keep. Set it in every new app. For
+   * Turns on the rules that programs for earlier releases cannot keep. Set it in every new app. For
    * example, a strict app refuses a payload of which JSON would lose a part, always throws
    * {@link Suspended} from a sleep, and holds a job whose code skips a stored step. Without it, the
    * log warns of most places where these rules would make a difference.
@@ -841,7 +841,7 @@ export class App<Strict extends boolean = boolean> {
 
   /**
    * Starts a worker beside a web server, and resolves when it takes jobs or will keep trying.
-   * {@link StartOptions.restart} chooses what follows when its engine ends. The worker runs until
+   * {@link StartOptions.restart} chooses what happens when its engine ends. The worker runs until
    * {@link App.stop}, and replaces that of an earlier app with the same name in this process.
    * @throws
    * - {@link EngineError} if the program `postrider` is missing or a declaration is invalid.

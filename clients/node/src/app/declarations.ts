@@ -63,7 +63,7 @@ export interface Policy {
    * event's key is its subject by default. Enqueued jobs without a key all count as one key. By
    * default, jobs run in no fixed order.
    *
-   * The value says what follows when a job fails for good:
+   * The value says what happens when a job fails for good:
    *
    * - `block` keeps retrying the job at the longest backoff, and its key waits.
    * - `park` discards the job, and its key waits until you release the key or retry the job.
@@ -131,9 +131,9 @@ export interface Policy {
    * higher version. Raise it with each change, so that older code cannot undo the change during a
    * deployment.
    *
-   * Also raise it when you change a handler's steps. Once this version has continued a job, workers
-   * with a lower version do not run that job. {@link WorkflowSteps.firstVersion} says which version
-   * began it.
+   * Also raise it when you change a handler's steps. Once this workflow version has continued a
+   * job, workers with a lower version do not run that job. {@link WorkflowSteps.firstVersion} says
+   * which version began it.
    * @defaultValue 1
    */
   version?: number;
@@ -245,7 +245,7 @@ export interface TypeOptions<Input, Output> {
 
   /**
    * A JSON Schema (2020-12) against which the database checks each payload, whichever program
-   * records it. `check` says what follows a violation. By default there is none.
+   * records it. `check` says what happens after a violation. By default there is none.
    */
   jsonSchema?: object;
 

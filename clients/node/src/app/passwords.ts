@@ -21,7 +21,7 @@ export interface DatabaseLogin {
  *
  * Connections with the same login share one password for a minute, or until the server rejects it.
  * A call may take 20 seconds. If it throws or takes over three, the engine tries the last password.
- * Logs show only the name of the callback's error, because its message may hold a secret.
+ * Logs show only the name of the callback's error, because its message may contain a secret.
  *
  * @example
  * ```ts
@@ -33,7 +33,7 @@ export type PasswordCallback = (login: DatabaseLogin) => string | PromiseLike<st
 
 export type PasswordRequest = DatabaseLogin & { type: "password"; call: number };
 
-/** The engine logs only the name of a callback's error, whose message may hold a secret. */
+/** The engine logs only the name of a callback's error, whose message may contain a secret. */
 export class Passwords {
   /** What the last call has thrown. */
   lastError: unknown;

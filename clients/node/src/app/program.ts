@@ -41,7 +41,7 @@ export function findProgram(): string {
       if (found) return found;
     }
 
-    // Older versions of `postrider-server` hold the program themselves.
+    // Older releases of `postrider-server` have the program themselves.
     const found = resolveFrom(from, `postrider-server/bin/${PROGRAM_FILE}`);
     if (found) return found;
   }

@@ -31,7 +31,7 @@ interface Completable {
   /**
    * Completes the job in your transaction, so that the transaction's writes happen exactly once.
    * Call it as the last statement, and commit before the handler returns. If the transaction does
-   * not commit, the job is retried. No step or report of progress may follow it.
+   * not commit, the job is retried. No step or report of progress may come after it.
    *
    * Declare the handler with {@link Policy.completesInTransaction}.
    *
@@ -45,7 +45,7 @@ interface Completable {
    *   }),
    * );
    * ```
-   * @param tx - An open transaction in the database that holds the job.
+   * @param tx - An open transaction in the database that has the job.
    * @param output - A JSON value to store as the job's output. By default there is none. Another
    *   value that the handler returns afterwards comes too late, and is dropped with a warning.
    * @throws
@@ -70,7 +70,7 @@ interface Completable {
  * @category Handlers
  */
 export interface RunningJob<T = unknown> extends Job<T>, Completable, Steps {
-  /** The database that holds the job. In a fleet, choose your connection by it. */
+  /** The database that has the job. In a fleet, choose your connection by it. */
   readonly database: Database;
 
   /**
@@ -93,7 +93,7 @@ export interface RunningJob<T = unknown> extends Job<T>, Completable, Steps {
  * @category Handlers
  */
 export interface RunningDelivery<T = unknown> extends Delivery<T>, Completable, Steps {
-  /** The database that holds the job. In a fleet, choose your connection by it. */
+  /** The database that has the job. In a fleet, choose your connection by it. */
   readonly database: Database;
 
   /**
@@ -117,7 +117,7 @@ export interface RunningDelivery<T = unknown> extends Delivery<T>, Completable, 
  */
 export interface RunningBatch<T = unknown> extends Batch<T> {
   /**
-   * The database that holds all deliveries of the batch. In a fleet, choose your connection by it.
+   * The database that has all deliveries of the batch. In a fleet, choose your connection by it.
    */
   readonly database: Database;
 
@@ -125,7 +125,7 @@ export interface RunningBatch<T = unknown> extends Batch<T> {
    * Completes all deliveries that have neither failed nor are held back, in your transaction, so
    * that its writes happen exactly once. Call it as the last statement and after every `fail`, and
    * commit before the handler returns.
-   * @param tx - An open transaction in the database that holds the deliveries.
+   * @param tx - An open transaction in the database that has the deliveries.
    * @throws
    * - {@link StaleError} (`PR005`) if the lease of any of them was lost. The transaction then
    *   cannot commit.

@@ -19,8 +19,8 @@ export interface RehearsalFinding {
    *
    * - `differs`: the code differs from the steps that they have stored, so a strict worker would
    *   hold them. Or they wait for other events than the code would.
-   * - `needs_higher_version`: a higher version has run them, so every worker with this code would
-   *   hold them.
+   * - `needs_higher_version`: a higher workflow version has run them, so every worker with this
+   *   code would hold them.
    * - `fails`: the handler fails before the next step, the code cannot read their arguments or
    *   payloads, or the app no longer has a handler for their kind or subscription.
    * - `unknown`: their way depends on a step that has to run again, so the rest could not be
@@ -52,8 +52,8 @@ export interface Rehearsal {
   jobs: number;
 
   /**
-   * How many jobs would differ from their stored steps, would fail, or need a higher version. Jobs
-   * without steps count too, so this can be more than `jobs`.
+   * How many jobs would differ from their stored steps, would fail, or need a higher workflow
+   * version. Jobs without steps count too, so this can be more than `jobs`.
    */
   affected: number;
 

@@ -1,4 +1,4 @@
-// One run of an app: starts the engine as a child process, and runs the jobs that it sends.
+// One session of an app: starts the engine as a child process, and runs the jobs that it sends.
 //
 // The engine keeps the lease alive, also while a handler blocks the event loop.
 // `docs/reference/worker-protocol.md` describes the lines.

@@ -39,7 +39,7 @@ export interface Fleet {
 }
 
 /**
- * The database that holds a job. In a {@link Fleet}, a handler chooses its connection by it.
+ * The database that has a job. In a {@link Fleet}, a handler chooses its connection by it.
  * @category Handlers
  */
 export interface Database {

@@ -40,7 +40,7 @@ async function workOnce(app: App, { run, deadlineMs }: Options): Promise<void> {
   await print(reportJson(report));
 }
 
-/** Returns the exit code, which is 1 if a job would differ, fail, or need a higher version. */
+/** Returns the exit code: 1 if a job would differ, fail, or need a higher workflow version. */
 export async function rehearse(options: Options): Promise<number> {
   const app = await load(options);
   const report = await app.rehearse({ concurrency: options.run.concurrency ?? 10 });

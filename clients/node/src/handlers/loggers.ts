@@ -97,7 +97,7 @@ export function captureConsole(): void {
   }
 }
 
-/** Writes errors as in a job's history, without the properties that may hold credentials. */
+/** Writes errors as in a job's history, without the properties that may contain credentials. */
 function consoleText(values: unknown[]): string {
   const shown = values.map((value) => (isError(value) ? describe(value) : value));
   return isError(values[0]) ? format("%s", ...shown) : format(...shown);

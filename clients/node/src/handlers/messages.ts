@@ -27,7 +27,7 @@ interface Message {
    */
   signal: AbortSignal;
 
-  /** The database that holds the job. It is missing in a {@link Worker} over HTTP. */
+  /** The database that has the job. It is missing in a {@link Worker} over HTTP. */
   readonly database?: Database | undefined;
 
   /**
@@ -144,7 +144,7 @@ export interface Batch<T = unknown> {
   readonly subscription: string;
 
   /**
-   * The database that holds all deliveries of the batch. It is missing in a {@link Worker} over
+   * The database that has all deliveries of the batch. It is missing in a {@link Worker} over
    * HTTP.
    */
   readonly database?: Database | undefined;

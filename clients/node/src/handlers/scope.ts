@@ -168,7 +168,7 @@ export class Scope {
     return loopClock.blockedMs - this.#loopBlockedAtStartMs - this.blockedMs;
   }
 
-  /** Whether this call has held up others noticeably. */
+  /** Whether this call has delayed others noticeably. */
   get hasBlocked(): boolean {
     loopClock.updateFor(this);
     return this.blockedMs > BLOCKED_AFTER_MS;

@@ -1,4 +1,4 @@
-// The session of a worker over HTTP, which holds all its jobs while the worker renews it.
+// The session of a worker over HTTP, which leases all its jobs while the worker renews it.
 
 import { Worker as Thread } from "node:worker_threads";
 import { RejectedError } from "../base/errors.js";
@@ -13,7 +13,7 @@ const RENEW_INTERVAL_MAX_MS = 2_000;
 const TICK_MS = 250;
 /** The server gives up on a job that the worker has not named 30 seconds after its claim. */
 const PULL_AGE_MAX_MS = 15_000;
-/** How long the server may hold up a process that is exiting. */
+/** How long the server may delay a process that is exiting. */
 const EXIT_WITHIN_MS = 10_000;
 const BACKGROUND = { ref: false };
 /** The places of the times that the two threads share. */
@@ -122,7 +122,7 @@ export class Presence {
     return true;
   }
 
-  /** Returns the jobs that are still held, without using their attempts. */
+  /** Returns the jobs that are still leased, without using their attempts. */
   async close(): Promise<void> {
     if (this.#closed.signal.aborted) return;
     this.#closed.abort();

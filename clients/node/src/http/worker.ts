@@ -49,7 +49,7 @@ const WAIT_MS = 1_000;
 /** The time that interrupted handlers get to end at a stop, or in a job's last attempt. */
 const CLEANUP_MS = 5_000;
 const CONCURRENCY_MAX = 500;
-/** A renewal can name 100,000 jobs, and a worker holds up to twice as many as it runs. */
+/** A renewal can name 100,000 jobs, and a worker leases up to twice as many as it runs. */
 const RUNNING_MAX = 50_000;
 const NO_STEPS = refusedSteps("a worker over HTTP has no steps; run this handler in an `App`");
 

@@ -86,7 +86,7 @@ export class JobKind<Input = unknown, Output = unknown, Checked = Output> {
    *   await mail.enqueue(tx, { orderId: 42 }, { delayMs: 300_000 });
    * });
    * ```
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param argumentsAndOptions - The job's arguments, and then optionally its {@link JobOptions}.
    *   You can leave out the arguments if `{}` fits their type.
@@ -110,7 +110,7 @@ export class JobKind<Input = unknown, Output = unknown, Checked = Output> {
    * Enqueues up to 10,000 jobs with the same options in one statement, all or none. Without unique
    * jobs, that is several times faster than single calls. To give each job its own options, use
    * {@link Recorder.enqueueMany}.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param all - The arguments of each job.
    * @returns One result for each job, in the same order.
@@ -244,7 +244,7 @@ export class JobKind<Input = unknown, Output = unknown, Checked = Output> {
    * Cancels a job of this kind when your transaction commits. A running handler is interrupted
    * within five seconds, and the job's children are cancelled too, unless they are detached. Make
    * this the last call of the transaction, because it locks the job.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param options - `tenant` is the job's tenant. Without it, only a job that has none is found.
    */
@@ -264,7 +264,7 @@ export class JobKind<Input = unknown, Output = unknown, Checked = Output> {
    * const options = { timeZone: "Europe/Berlin", tenant: "acme" };
    * await digest.setSchedule(tx, "user:7", "0 8 * * MON", { userId: 7 }, options);
    * ```
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param key - Names the schedule, together with the kind and the tenant. Up to 1,024 bytes.
    * @param cron - Five fields (minute, hour, day of the month, month, weekday), or a name such as
@@ -291,7 +291,7 @@ export class JobKind<Input = unknown, Output = unknown, Checked = Output> {
   /**
    * Deletes the schedule with this key in your transaction, and returns whether there was one. The
    * jobs that it has enqueued stay.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param options - `tenant` is the schedule's tenant. Without it, only a schedule that has none
    *   is found.
@@ -373,7 +373,7 @@ export class EventType<Input = unknown, Output = Input> {
    *   await orderPlaced.record(tx, "order:42", { amount: 12 }, { tenant: "acme" });
    * });
    * ```
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param subject - What the event is about, such as `order:42`. It has 1 to 1,024 bytes, without
    *   control characters.

@@ -39,7 +39,7 @@ export class Inbox {
   readonly #schema: string;
 
   /**
-   * Creates an inbox, which holds no connection.
+   * Creates an inbox, which uses no connection.
    * @param consumer - A name that you choose: 1 to 128 letters, digits, `.`, `_` and `-`. Consumers
    *   with different names are independent of each other.
    * @throws An {@link InvalidError} if the name of the schema is empty or longer than 63 bytes.
@@ -48,7 +48,7 @@ export class Inbox {
     consumer: string,
     options: {
       /**
-       * The PostgreSQL schema that holds Postrider's functions, `"postrider"` by default. Unlike an
+       * The PostgreSQL schema that has Postrider's functions, `"postrider"` by default. Unlike an
        * `App`, this class does not read `POSTRIDER_SCHEMA`.
        */
       schema?: string;

@@ -427,7 +427,7 @@ export function elements(items: readonly (NewEvent | NewJob)[], rules: Rules): o
  * nor the program `postrider`, so use it for types and kinds that another service declares. It also
  * has the calls for groups and `lockKey`.
  *
- * A recorder holds no connection. Each call runs on the one that you pass, and needs only the
+ * A recorder uses no connection. Each call runs on the one that you pass, and needs only the
  * database role `producer`. A refusal by the database aborts your transaction. Any call throws
  * {@link SchemaError} if the database lacks Postrider's schema.
  *
@@ -455,13 +455,13 @@ export class Recorder {
   constructor(
     options: {
       /**
-       * The PostgreSQL schema that holds Postrider's functions, `"postrider"` by default. Unlike an
+       * The PostgreSQL schema that has Postrider's functions, `"postrider"` by default. Unlike an
        * `App`, this class does not read `POSTRIDER_SCHEMA`.
        */
       schema?: string;
       /**
        * Refuses a payload of which JSON would lose a part, instead of warning. Set it in new code.
-       * By default it follows the environment variable `POSTRIDER_STRICT`, and is otherwise false.
+       * By default the environment variable `POSTRIDER_STRICT` decides. Without it, this is false.
        */
       strict?: boolean | undefined;
     } = {},
@@ -472,7 +472,7 @@ export class Recorder {
 
   /**
    * Records an event in your transaction. The event exists only if the transaction commits.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param type - The name of a declared event type, such as `order.placed`.
    * @param subject - What the event is about, such as `order:42`. It has 1 to 1,024 bytes, without
@@ -501,7 +501,7 @@ export class Recorder {
   /**
    * Records up to 10,000 events in one statement, in order, all or none. An error of the database
    * gives the event's position, beginning with 1.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @returns The events' ids, in the same order.
    * @throws
@@ -519,7 +519,7 @@ export class Recorder {
   /**
    * Enqueues a job in your transaction. The job exists only if the transaction commits. Nothing
    * checks the arguments against the schema of the job's handler.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param kind - The name of a declared job kind, such as `mail.receipt`.
    * @param args - The job's arguments as any JSON, `{}` by default.
@@ -544,7 +544,7 @@ export class Recorder {
   /**
    * Enqueues up to 10,000 jobs in one statement, in order, all or none. Each has its own kind and
    * options. Without unique jobs, this is several times faster than single calls.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @returns One result for each job, in the same order.
    * @throws
@@ -598,7 +598,7 @@ export class Recorder {
    * Cancels an enqueued job when your transaction commits. A running handler is interrupted within
    * five seconds, and the job's children are cancelled too, unless they are detached. Make this the
    * last call of the transaction, because it locks the job.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    */
   async cancelJob(tx: Transaction, id: number, scope?: JobScope): Promise<Cancellation> {
@@ -609,7 +609,7 @@ export class Recorder {
    * Creates or changes a schedule in your transaction. Each tick of the cron expression then
    * enqueues a job with the schedule's tenant, kind, key and arguments. Setting a schedule again
    * keeps its next tick, unless its times change.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param kind - The name of a declared job kind.
    * @param key - Names the schedule, together with the kind and the tenant. Up to 1,024 bytes.
@@ -643,7 +643,7 @@ export class Recorder {
   /**
    * Deletes a schedule in your transaction, and returns whether there was one. The jobs that it has
    * enqueued stay.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param options - `tenant` is the schedule's tenant. Without it, only a schedule that has none
    *   is found.
@@ -697,7 +697,7 @@ export class Recorder {
    * await importFile.enqueueMany(tx, files, { group: "import:42" });
    * await recorder.closeGroup(tx, "import:42", importFinished);
    * ```
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param name - The {@link JobOptions.group} of the jobs.
    * @param type - The type of the event: a definition from {@link App.event}, or a declared type's
@@ -724,7 +724,7 @@ export class Recorder {
    * Cancels a group's unfinished jobs when your transaction commits. The transaction cancels up to
    * 1,000 of them, and engines cancel the rest. The group then refuses new jobs. If it is closed,
    * it still finishes with its event.
-   * @param tx - The driver's object that holds your transaction. With a pool, the call commits by
+   * @param tx - The driver's object for your transaction. With a pool, the call commits by
    *   itself.
    * @param options - `tenant` is the tenant of the group's jobs. Leave it out if they have none.
    */

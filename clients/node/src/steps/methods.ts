@@ -336,7 +336,7 @@ export interface Steps {
    * await job.reportProgress({ done: 40, total: 100 });
    * ```
    * @throws An {@link InvalidError} if the value is not JSON or is too large, or if the call
-   *   follows `complete`.
+   *   comes after `complete`.
    */
   readonly reportProgress: (progress: unknown) => Promise<void>;
 
@@ -391,7 +391,7 @@ export interface WorkflowSteps {
   };
 
   /**
-   * Waits until a condition holds. It calls `check` at once, and again after each event of these
+   * Waits until a condition is met. It calls `check` at once, and again after each event of these
    * types about the subject. It stores and returns the first truthy value. After the timeout it
    * checks once more, and then returns null. Between checks it ends the run, and the job uses no
    * slot.
@@ -558,7 +558,7 @@ export interface WorkflowSteps {
    * - {@link Suspended} to end the run while the job waits. Each `catch` must pass it on.
    * - The error of a branch, which ends the race. That branch is stored as the winner only if its
    *   step or child has failed for good. Otherwise the next run races again.
-   * - {@link InvalidError} if `branches` is an array, or holds anything but functions.
+   * - {@link InvalidError} if `branches` is an array, or has anything but functions.
    */
   readonly race: <All extends Branches>(name: string, branches: All) => Promise<Winner<All>>;
 

@@ -92,10 +92,10 @@ export interface StepsWithSchema {
     ): Promise<TypesOf<T>["output"]>;
   };
 
-  /** Waits until a condition holds, and returns the value that shows it. */
+  /** Waits until a condition is met, and returns the value that shows it. */
   readonly waitUntil: {
     /**
-     * Waits until a condition holds. It calls `check` at once, and again after each event of these
+     * Waits until a condition is met. It calls `check` at once, and again after each event of these
      * types about the subject. It stores and returns the first truthy value, or null after the
      * timeout. {@link WorkflowSteps.waitUntil} has all rules and errors.
      * @param name - The name under which the result is stored, of 1 to 255 bytes. Each step, sleep
@@ -112,7 +112,7 @@ export interface StepsWithSchema {
     /**
      * Waits as {@link WorkflowSteps.waitUntil} does, and returns the stored value as the schema
      * `output` parses it in every run. The null after the timeout is not parsed. The schema does
-     * not decide whether the condition holds: a truthy value ends the wait, also if it does not
+     * not decide whether the condition is met: a truthy value ends the wait, also if it does not
      * fit.
      * @param name - The name under which the result is stored, of 1 to 255 bytes. Each step, sleep
      *   and wait of a job needs its own.

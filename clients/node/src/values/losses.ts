@@ -69,7 +69,7 @@ export function lossIn(value: unknown, original: unknown, isRoot: boolean): stri
   }
 }
 
-/** Returns whether a loss is refused without `strict` too, because no version has accepted it. */
+/** Returns whether a loss is refused without `strict` too, because no release has accepted it. */
 export function isAlwaysRefused(value: unknown, isRoot: boolean): boolean {
   if (typeof value !== "object") return isRoot || typeof value === "number";
   if (value instanceof Map || value instanceof Set) return true;

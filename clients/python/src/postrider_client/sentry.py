@@ -123,7 +123,7 @@ class _Reporter:
         else:
             self._sent.append(error)
 
-        # The variables of the package's own frames hold payloads.
+        # The variables of the package's own frames contain payloads.
         for exception in exceptions:
             for frame in exception.get("stacktrace", {}).get("frames", []):
                 if str(frame.get("module")).startswith("postrider_client."):

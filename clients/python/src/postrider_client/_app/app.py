@@ -95,7 +95,7 @@ class App:
             `float`, or a `Decimal` if a `float` would lose digits. Pass `Decimal` for money.
         encode: Converts a value that `dumps` does not support into one that it does, or raises
             `TypeError`. By default such a value is refused.
-        strict: Turns on safety rules that programs written for earlier versions may break. For
+        strict: Turns on safety rules that programs written for earlier releases may break. For
             example, a job is held if the code no longer matches its stored steps, and a payload is
             refused if it would lose a field. Set it in every new app. The default is the variable
             `POSTRIDER_STRICT`, or else false.

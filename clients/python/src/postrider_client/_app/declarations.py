@@ -64,7 +64,7 @@ class Policy(TypedDict, total=False):
 
     Different keys do not delay each other. An event's key is its subject, unless it has an
     `EventOptions.key`. A job's key is `JobOptions.key`, and the jobs without one count as one key.
-    Jobs keep the order in which they were enqueued, so a delayed job holds up those behind it.
+    Jobs keep the order in which they were enqueued, so a delayed job blocks those behind it.
 
     The value says what happens when a job has used up its attempts or raises `Discard`:
 
@@ -103,7 +103,7 @@ class Policy(TypedDict, total=False):
     rate: str
     """How many jobs of one lane may start in a period, such as `"100/1s"`; no limit by default.
 
-    The limit holds across all workers, and allows a burst of that many jobs. Without `lanes` or
+    The limit applies across all workers, and allows a burst of that many jobs. Without `lanes` or
     `in_order`, it applies to all jobs together. With `in_order`, it applies to each key.
     """
     discard_event: EventType[Any] | str
@@ -128,8 +128,8 @@ class Policy(TypedDict, total=False):
     """The version of this declaration; 1 by default. A lower one never overwrites a higher one.
 
     Raise it when you change the policy, so that an older worker cannot undo the change. Also raise
-    it when you change the handler's steps. Once this version has continued a job, workers with a
-    lower version do not run that job. See `Job.first_version`.
+    it when you change the handler's steps. Once this workflow version has continued a job, workers
+    with a lower version do not run that job. See `Job.first_version`.
     """
     completes_in_transaction: bool
     """Says that the handler calls `Job.complete` or `Delivery.complete`; false by default.

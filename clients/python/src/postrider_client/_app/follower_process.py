@@ -1,4 +1,4 @@
-"""One run of `postrider pipe --follow`, and the requests that it has not answered.
+"""One process of `postrider pipe --follow`, and the requests that it has not answered.
 
 Two threads serve its pipes, however many callers wait. Both are daemons: the engine exits with us.
 """

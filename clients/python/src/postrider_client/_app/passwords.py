@@ -41,7 +41,7 @@ PasswordCallback = Callable[[DatabaseLogin], str]
 
 
 class Passwords:
-    """The engine logs only the class of a callback's error, whose text may hold a secret."""
+    """The engine logs only the class of a callback's error, whose text may contain a secret."""
 
     def __init__(self, callback: PasswordCallback | None, write: Callable[[str], None]) -> None:
         self._callback, self._write = callback, write

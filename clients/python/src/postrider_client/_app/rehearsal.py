@@ -43,7 +43,7 @@ class Rehearsal:
     jobs: int
     """How many unfinished jobs have steps, so that their handlers were run."""
     affected: int
-    """How many jobs would differ from what they have stored, fail, or need a higher version.
+    """How many jobs would differ from their stored steps, fail, or need a higher workflow version.
 
     Jobs without steps count too, so this can be more than `jobs`.
     """

@@ -12,7 +12,7 @@ DEADLINE = 300
 class RunOptions(TypedDict, total=False):
     """The keyword arguments of `App.run` and of the other methods that run a worker.
 
-    They apply to this worker alone. What holds for all workers, such as a limit across processes,
+    They apply to this worker alone. What applies to all workers, such as a limit across processes,
     belongs in a `Policy`.
 
     ```python

@@ -1,6 +1,6 @@
-"""One run of an app: starts the engine as a child process, and runs the jobs that it sends.
+"""One session of an app: starts the engine as a child process, and runs the jobs that it sends.
 
-Two threads serve the pipes, so a blocked event loop holds up only the handlers that run on it.
+Two threads serve the pipes, so a blocked event loop delays only the handlers that run on it.
 `docs/reference/worker-protocol.md` describes the lines.
 """
 

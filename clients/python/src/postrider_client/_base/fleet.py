@@ -23,7 +23,7 @@ class Fleet:
 
     Give either `file` or `query`. A field that you leave out comes from the program's settings: the
     variables that begin with `POSTRIDER_FLEET`, or its configuration file. A handler learns from
-    `Job.database` which database holds its job.
+    `Job.database` which database has its job.
 
     ```python
     app = App(strict=True, fleet=Fleet(file="fleet.txt"))
@@ -78,7 +78,7 @@ def fleet_of_environment() -> Fleet | None:
 
 @dataclass(frozen=True, kw_only=True)
 class Database:
-    """The database that holds a job, as found in `Job.database` and `Delivery.database`.
+    """The database that has a job, as found in `Job.database` and `Delivery.database`.
 
     With a `Fleet`, use it to choose the connection for the handler's work:
 

@@ -58,7 +58,7 @@ class Discard(Exception):
     """Raise this in a handler to give up on the job, whatever attempts it has left.
 
     Its message is stored as the job's error, and an operator can still retry the job. With
-    `Policy.in_order`, that option decides what follows. It also counts when a `TaskGroup` wraps it.
+    `Policy.in_order`, that option decides what happens. It also counts when a `TaskGroup` wraps it.
 
     ```python
     raise Discard("the address does not exist")

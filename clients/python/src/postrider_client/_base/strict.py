@@ -1,4 +1,4 @@
-"""The switch `strict`, which turns on the rules that programs of earlier versions cannot keep."""
+"""The switch `strict`, which turns on the rules that programs of earlier releases cannot keep."""
 
 import logging
 import os

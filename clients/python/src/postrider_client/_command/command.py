@@ -95,7 +95,7 @@ def work_once(parsed: dict[str, Any], load: Callable[[], App]) -> None:
 
 
 def rehearse(parsed: dict[str, Any], load: Callable[[], App]) -> None:
-    """Exits with code 1 if a job would differ from its record, fail, or need a higher version."""
+    """Exits with code 1 if a job would differ, fail, or need a higher workflow version."""
     if parsed["once"] or parsed["queues"] or needs_supervisor(parsed):
         raise invalid("--rehearse", "excludes --once, --queue and the options for processes")
 
@@ -106,7 +106,7 @@ def rehearse(parsed: dict[str, Any], load: Callable[[], App]) -> None:
 
 
 def work(parsed: dict[str, Any], load: Callable[[], App], folders: Iterable[Path]) -> None:
-    """Runs the app here, or supervises processes that do. `folders` may hold its code."""
+    """Runs the app here, or supervises processes that do. `folders` may contain its code."""
     if parsed["health_address"] and (parsed["once"] or parsed["rehearse"]):
         raise invalid("--health-address", "excludes --once and --rehearse")
     if parsed["rehearse"]:

@@ -1,4 +1,4 @@
-"""Follows what each handler does on the event loop, which it shares with other jobs.
+"""Tracks what each handler does on the event loop, which it shares with other jobs.
 
 The loop gets a task factory and another `run_in_executor`. Both call what was there before, and
 change nothing for code that no handler has started.

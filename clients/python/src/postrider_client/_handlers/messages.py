@@ -55,7 +55,7 @@ class Message(ChildMethods):
     does that.
     """
     database: Database = field(default=Database(), repr=False, compare=False)
-    """The database that holds the job, which matters with a `Fleet`.
+    """The database that has the job, which matters with a `Fleet`.
 
     `complete` and `step` need a connection to this database. In a fleet, they refuse any other.
     """
@@ -162,8 +162,8 @@ class Message(ChildMethods):
         once.
 
         The writes and the completion commit together or not at all. Call this last in the
-        transaction, and commit before the handler returns. No step or progress report may follow.
-        Declare the handler with `Policy.completes_in_transaction`.
+        transaction, and commit before the handler returns. No step or progress report may come
+        later. Declare the handler with `Policy.completes_in_transaction`.
 
         ```python
         @app.subscription("ledger", order_placed, completes_in_transaction=True)
@@ -415,7 +415,7 @@ class Batch[T = Any]:
         self.subscription = self._first.subscription
         """The name of the subscription that all of the deliveries belong to."""
         self.database = self._first.database
-        """The database that holds all of the deliveries, which matters with a `Fleet`."""
+        """The database that has all of the deliveries, which matters with a `Fleet`."""
         self.interrupted = self._first.interrupted
         """Is set when the handler must stop. It must then raise; see `raise_if_interrupted`."""
         for delivery in self._all:

@@ -205,7 +205,7 @@ def exit_soon(
 def exit_despite_threads(
     code: int, earlier: list[threading.Thread], since: float, patience: float = 0
 ) -> None:
-    """Keeps other threads than the `earlier` ones from holding up the interpreter's exit."""
+    """Keeps other threads than the `earlier` ones from delaying the interpreter's exit."""
     new = [each for each in threading.enumerate() if each not in earlier]
     is_exiting, has_waited = threading.Event(), threading.Event()
 

@@ -13,7 +13,7 @@ from .._values.report import type_name
 from .messages import Batch, Delivery, Job
 from .monitor import Failure, Given, Listener, Monitor
 
-# It follows the global provider, also one that is set later.
+# It tracks the global provider, also one that is set later.
 TRACER = trace.get_tracer("postrider_client")
 PROPAGATOR = TraceContextTextMapPropagator()
 

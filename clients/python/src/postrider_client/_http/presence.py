@@ -1,4 +1,4 @@
-"""The session of a worker over HTTP, which holds all its jobs while the worker renews it."""
+"""The session of a worker over HTTP, which leases all its jobs while the worker renews it."""
 
 import asyncio
 import atexit
@@ -87,7 +87,7 @@ class Presence:
         start_thread(linger)
 
     def close(self) -> None:
-        """Returns the jobs that are still held, without using their attempts."""
+        """Returns the jobs that are still leased, without using their attempts."""
         session, self._id = self._id, None
         if session:
             try:

@@ -40,7 +40,7 @@ WAIT_MS = 1000
 # The seconds that interrupted handlers get to end at a stop, or in a job's last attempt.
 CLEANUP = 5
 CONCURRENCY_MAX = 500
-# A renewal can name 100,000 jobs, and a worker holds up to twice as many as it runs.
+# A renewal can name 100,000 jobs, and a worker leases up to twice as many as it runs.
 RUNNING_MAX = 50_000
 
 

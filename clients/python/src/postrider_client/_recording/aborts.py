@@ -29,7 +29,7 @@ END_CALL = "release savepoint postrider_call"
 
 
 def has_begun(driver: Any) -> bool:
-    """Returns whether a connection of psycopg 2 or 3 is in a transaction, and so may hold work."""
+    """Returns whether a connection of psycopg 2 or 3 is in a transaction, and so may have work."""
     return getattr(getattr(driver, "info", None), "transaction_status", IDLE) != IDLE
 
 

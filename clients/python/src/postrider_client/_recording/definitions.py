@@ -63,7 +63,7 @@ class Kind[T, R](Definition):
         ```
 
         Args:
-            connection: The connection or session that holds your transaction.
+            connection: The connection or session of your transaction.
             arguments: One value of the handler's type `T`, not keyword arguments; `{}` by default.
             **options: A delay, uniqueness, the tenant and more; see `JobOptions`.
 
@@ -209,7 +209,7 @@ class Kind[T, R](Definition):
         ```
 
         Args:
-            connection: The connection or session that holds your transaction.
+            connection: The connection or session of your transaction.
             key: What the schedule is for, such as `user:7`. Its jobs get this key.
             cron: Minute, hour, day of month, month and weekday, or a name such as `@daily`.
             arguments: The arguments of each job; `{}` by default.
@@ -358,7 +358,7 @@ class EventType(Definition, Generic[T]):  # noqa: UP046
         ```
 
         Args:
-            connection: The connection or session that holds your transaction.
+            connection: The connection or session of your transaction.
             subject: What the event is about, such as `order:42`, in up to 1,024 bytes. It is also
                 the ordering key, unless you pass `key`.
             data: The payload, a `T`; `{}` by default.

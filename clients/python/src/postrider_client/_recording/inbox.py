@@ -72,7 +72,7 @@ class Inbox(BaseInbox):
         transaction has asked about the same event, the call waits for its end.
 
         Args:
-            connection: The connection or session that holds your transaction.
+            connection: The connection or session of your transaction.
             event: The `Event`, or its id, as from the header `webhook-id` or `ce-id`.
             occurred_at: The event's time. It is needed only with an id that is not a UUIDv7, such
                 as one from an adopted outbox.

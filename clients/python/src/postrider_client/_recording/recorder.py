@@ -363,7 +363,7 @@ class Recorder(BaseRecorder):
     declared elsewhere. It also has the calls for groups and for locking a key. It does not know
     your payloads' types, which `EventType` and `JobKind` check.
 
-    A recorder holds no connection, so all threads can share one. Each call runs in the transaction
+    A recorder uses no connection, so all threads can share one. Each call runs in the transaction
     of the connection that you pass, and takes effect when you commit.
 
     ```python
@@ -399,7 +399,7 @@ class Recorder(BaseRecorder):
         """Records an event in the connection's transaction, and returns the event's id.
 
         Args:
-            connection: The connection or session that holds your transaction.
+            connection: The connection or session of your transaction.
             type: The name of a declared event type, such as `order.placed`.
             subject: What the event is about, such as `order:42`, in up to 1,024 bytes.
             data: The payload, which can be any value that `dumps` writes; `{}` by default.
@@ -441,7 +441,7 @@ class Recorder(BaseRecorder):
         """Enqueues a job in the connection's transaction, and returns its id and the result.
 
         Args:
-            connection: The connection or session that holds your transaction.
+            connection: The connection or session of your transaction.
             kind: The name of a declared job kind, such as `mail.receipt`.
             arguments: Any value that `dumps` writes; `{}` by default.
             **options: A delay, uniqueness, the tenant and more; see `JobOptions`.
@@ -510,7 +510,7 @@ class Recorder(BaseRecorder):
         ids. Its children are cancelled too, unless they are `ChildOptions.detached`.
 
         Args:
-            connection: The connection or session that holds your transaction.
+            connection: The connection or session of your transaction.
             job_id: The id that `enqueue` has returned.
             tenant: The job's tenant. A job of another tenant is not found.
             kind: If given, a job of another kind is not found. Ids can be guessed, so pass it if
@@ -551,7 +551,7 @@ class Recorder(BaseRecorder):
         transaction commits.
 
         Args:
-            connection: The connection or session that holds your transaction.
+            connection: The connection or session of your transaction.
             kind: The name of a declared job kind.
             key: What the schedule is for, such as `user:7`. Its jobs get this key.
             cron: Minute, hour, day of month, month and weekday, or a name such as `@daily`.
@@ -624,7 +624,7 @@ class Recorder(BaseRecorder):
         closing an empty group finishes it.
 
         Args:
-            connection: The connection or session that holds your transaction.
+            connection: The connection or session of your transaction.
             name: The group's name.
             type: A declared `EventType`, or its name.
             tenant: The tenant of the group's jobs.

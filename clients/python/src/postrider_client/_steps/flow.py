@@ -1,4 +1,4 @@
-"""Follows the open calls of one run: its steps, sleeps, waits and races.
+"""Tracks the open calls of one run: its steps, sleeps, waits and races.
 
 The engine decides what each may do, and when. For that it must learn when the handler has nothing
 left to do, and when it has ended. The job's answer waits for the calls that are still open then, so

@@ -1,4 +1,4 @@
-"""A handler's hold on its job, and the statements that prove it with the lease's token."""
+"""A handler's lease on its job, and the statements that prove it with the lease's token."""
 
 import json
 import threading

@@ -33,7 +33,7 @@ The setting `POSTRIDER` is a dictionary. Any other key than these raises `Improp
 
 | Key | Default | Meaning |
 |---|---|---|
-| `DATABASE` | `"default"` | The alias in `DATABASES` of the database that holds the jobs |
+| `DATABASE` | `"default"` | The alias in `DATABASES` of the database that has the jobs |
 | `SCHEMA` | `POSTRIDER_SCHEMA`, or `"postrider"` | The schema in which Postrider is installed |
 | `STRICT` | `POSTRIDER_STRICT`, or false | `strict` of `App`. Set it in every new project |
 | `CONTINUE_AFTER_ROLLBACK` | Its variable, or false | `continue_after_rollback` of `App` |

@@ -1,4 +1,4 @@
-"""The settings, and the alias in DATABASES of each database that holds jobs."""
+"""The settings, and the alias in DATABASES of each database that has jobs."""
 
 import contextlib
 from collections.abc import Callable, Iterator, Mapping

@@ -60,7 +60,7 @@ def ask_on_copy(connection: BaseDatabaseWrapper) -> str:
     options.pop("pool", None)
     copy = type(connection)({**connection.settings_dict, "OPTIONS": options}, connection.alias)
 
-    # For the receivers of `connection_created`. It holds only in this thread.
+    # For the receivers of `connection_created`. It applies only in this thread.
     connections[connection.alias] = copy
     try:
         copy.ensure_connection()

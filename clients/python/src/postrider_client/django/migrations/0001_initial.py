@@ -16,5 +16,5 @@ class Migration(migrations.Migration):
     initial = True
     # The program migrates on a connection of its own.
     atomic = False
-    # Undoing this leaves the schema, which may hold undelivered events.
+    # Undoing this leaves the schema, which may contain undelivered events.
     operations = (migrations.RunPython(install, migrations.RunPython.noop),)

@@ -50,7 +50,7 @@ public interface Attempt {
 	 * <p>
 	 * Declare such a handler with {@link Policy#completesInTransaction}. For a batch,
 	 * this completes all deliveries that have not failed and are not held back.
-	 * @param connection a connection to the database that holds the job, with autocommit
+	 * @param connection a connection to the database that has the job, with autocommit
 	 * off
 	 * @throws PostriderException of the kind {@link PostriderException.Kind#STALE STALE}
 	 * ({@code PR005}) if the lease was lost, which also aborts the transaction;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Extracts the program from its artifact, into a directory that only this user can enter.
- * The file is named by its hash, so restarts and kills leave one copy of each version.
+ * The file is named by its hash, so restarts and kills leave one copy of each release.
  */
 final class BundledProgram {
 

@@ -29,7 +29,7 @@ public enum EndReason {
 	/** A step began to sleep or to wait. */
 	SUSPENDED,
 
-	/** The code differs from the job's stored steps, or has a lower version. */
+	/** The code differs from the job's stored steps, or has a lower workflow version. */
 	HELD,
 
 	/** The attempt was interrupted through no fault of its own, as by a shutdown. */

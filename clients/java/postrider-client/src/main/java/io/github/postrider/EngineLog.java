@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Set;
 
-/** Reads the standard error of one run of the program into the application's log. */
+/** Reads the standard error of one process of the program into the application's log. */
 final class EngineLog {
 
 	private static final System.Logger LOG = Log.named("io.github.postrider.engine");

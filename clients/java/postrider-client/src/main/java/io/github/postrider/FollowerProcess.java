@@ -10,7 +10,8 @@ import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of {@code postrider pipe --follow}. It ends with its input, as with the JVM.
+ * One process of {@code postrider pipe --follow}. It ends with its input, as with the
+ * JVM.
  */
 final class FollowerProcess {
 

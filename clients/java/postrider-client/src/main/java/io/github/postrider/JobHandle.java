@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Report report = postrider.job(BUILD, id).tenant("acme").result(Report.class);
  * }</pre>
  * <p>
- * Waiting needs no worker in this process, and holds no connection of the application.
- * The first wait starts the program {@code postrider} as a child process, which serves
- * all waits of that {@link Postrider}. That call blocks for the start, even if it is
+ * Waiting needs no worker in this process, and uses no connection of the application. The
+ * first wait starts the program {@code postrider} as a child process, which serves all
+ * waits of that {@link Postrider}. That call blocks for the start, even if it is
  * asynchronous. The process ends with the JVM or with {@link Postrider#close}. If it
  * dies, each open request is sent to a new one, up to two more times.
  * <p>
@@ -124,7 +124,7 @@ public final class JobHandle {
 	}
 
 	/**
-	 * Like {@link #result(Class)}, but holds no thread. The future fails with the same
+	 * Like {@link #result(Class)}, but uses no thread. The future fails with the same
 	 * exceptions. Cancel it to give up.
 	 * <p>
 	 * The callbacks of all such futures and the listeners of logs share 16 threads, so
@@ -174,7 +174,7 @@ public final class JobHandle {
 	}
 
 	/**
-	 * Like {@link #follow()}, but holds no thread between entries. The listener gets them
+	 * Like {@link #follow()}, but uses no thread between entries. The listener gets them
 	 * in order, one at a time. The future completes after the last, or fails with what
 	 * the loop would throw. To give up, cancel the future or throw in the listener.
 	 * <p>

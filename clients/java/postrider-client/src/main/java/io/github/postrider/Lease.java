@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
 
-/** A run's hold on its job, and the statements that prove it with the lease's token. */
+/** A run's lease on its job, and the statements that prove it with the lease's token. */
 final class Lease {
 
 	final long id;

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * });
  * }</pre>
  * <p>
- * These rules hold for steps, sleeps, waits, children and races:
+ * These rules apply to steps, sleeps, waits, children and races:
  * <ul>
  * <li>Each needs a name of its own in the job, of up to 255 bytes. In a loop, use names
  * such as {@code ship:7}. A job with more than 1,000 of them is discarded.</li>
@@ -201,7 +201,7 @@ public interface Message extends Attempt {
 	<T extends @Nullable Object> T stepInTransaction(Step<T> step, Transactions.Work<T> work) throws Exception;
 
 	/**
-	 * Suspends the job for a time. Meanwhile it holds no thread or slot, and it uses no
+	 * Suspends the job for a time. Meanwhile it uses no thread or slot, and it uses no
 	 * attempt. The first call sets the deadline, and the call returns in the first run
 	 * after that. To sleep until a date, pass the time that is left.
 	 * @param duration up to 365 days. A negative one counts as zero
@@ -232,7 +232,7 @@ public interface Message extends Attempt {
 	<T> @Nullable Event<T> waitForEvent(String name, Wait<T> wait);
 
 	/**
-	 * Suspends the job until a condition holds. The check runs at once, after each event
+	 * Suspends the job until a condition is met. The check runs at once, after each event
 	 * that the {@link Wait} describes, and once more after the timeout. Its first value
 	 * other than null and false is stored and returned. If there is none by the timeout,
 	 * the result is null.
@@ -244,7 +244,7 @@ public interface Message extends Attempt {
 	 * @param result the class as which the stored value is read
 	 * @param check reads the current state. So that it misses no change, it must read the
 	 * primary database, in a transaction that begins inside the check
-	 * @throws Suspended while the condition does not hold
+	 * @throws Suspended while the condition is not met
 	 * @throws Exception whatever the check throws
 	 */
 	<T> @Nullable T waitUntil(String name, Wait<?> wait, Class<T> result, Callable<@Nullable T> check) throws Exception;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the engine's requests for a database password. The engine logs only the class
- * of a callback's error, whose message may hold a secret.
+ * of a callback's error, whose message may contain a secret.
  */
 final class Passwords {
 

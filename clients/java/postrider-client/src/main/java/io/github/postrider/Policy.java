@@ -121,8 +121,8 @@ public final class Policy {
 	 * Subscription.of("ledger", MOVED).policy(Policy.defaults().inOrder(Policy.OnFailure.PARK));
 	 * }</pre>
 	 * <p>
-	 * A job that awaits a retry, sleeps or has a delay holds up the later jobs of its
-	 * key. Jobs without a key share one lane. Events are in the order of their commits if
+	 * A job that awaits a retry, sleeps or has a delay blocks the later jobs of its key.
+	 * Jobs without a key share one lane. Events are in the order of their commits if
 	 * their writers lock a common row first, or call {@link Postrider#lockKey
 	 * Postrider.lockKey}.
 	 * <p>
@@ -196,8 +196,8 @@ public final class Policy {
 	/**
 	 * Sets the version of the declaration, by default 1. A lower version never overwrites
 	 * a higher one, so a worker with older code cannot undo a change. Also raise it with
-	 * each change to a workflow's steps. Once this version has continued a job, workers
-	 * with a lower version do not run that job. See {@link Message#firstVersion}.
+	 * each change to a workflow's steps. Once this workflow version has continued a job,
+	 * workers with a lower version do not run that job. See {@link Message#firstVersion}.
 	 */
 	public Policy version(int version) {
 		return withDeclaration("version", version);
@@ -235,7 +235,7 @@ public final class Policy {
 	}
 
 	/**
-	 * What follows when an ordered job has used up its attempts, or fails permanently.
+	 * What happens when an ordered job has used up its attempts, or fails permanently.
 	 */
 	public enum OnFailure {
 

@@ -96,7 +96,7 @@ public final class Postrider {
 		return new Builder();
 	}
 
-	/** Returns the name of the database schema that holds Postrider's tables. */
+	/** Returns the name of the database schema that has Postrider's tables. */
 	public String schema() {
 		return schema;
 	}
@@ -145,7 +145,7 @@ public final class Postrider {
 	}
 
 	/**
-	 * Returns an SQL script that brings a schema of any version up to date, for your own
+	 * Returns an SQL script that brings a schema of any release up to date, for your own
 	 * migration tool. It runs the program, but does not connect to the database.
 	 * @throws PostriderException of the kind {@link PostriderException.Kind#ENGINE
 	 * ENGINE} if the program cannot start
@@ -484,7 +484,7 @@ public final class Postrider {
 		}
 
 		/**
-		 * Sets the database schema that holds Postrider's tables, in 1 to 63 bytes. The
+		 * Sets the database schema that has Postrider's tables, in 1 to 63 bytes. The
 		 * default is the variable {@code POSTRIDER_SCHEMA}, or else {@code postrider}.
 		 */
 		public Builder schema(String schema) {

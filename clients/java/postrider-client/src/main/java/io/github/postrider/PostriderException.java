@@ -47,7 +47,7 @@ public class PostriderException extends RuntimeException {
 	}
 
 	/**
-	 * What was wrong. Later versions may add kinds, so give a {@code switch} a default.
+	 * What was wrong. Later releases may add kinds, so give a {@code switch} a default.
 	 */
 	public enum Kind {
 

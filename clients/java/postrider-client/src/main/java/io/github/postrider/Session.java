@@ -15,7 +15,7 @@ import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of {@code postrider pipe}, from its first line to its end. The lines are
+ * One process of {@code postrider pipe}, from its first line to its end. The lines are
  * described in docs/reference/worker-protocol.md.
  */
 final class Session {

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import io.github.postrider.PostriderException.Kind;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses what earlier versions have allowed, or else warns of it once. */
+/** Refuses what earlier releases have allowed, or else warns of it once. */
 final class Strictness {
 
 	private static final int WARNINGS_MAX = 1000;

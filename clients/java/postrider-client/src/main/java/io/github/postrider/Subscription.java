@@ -164,8 +164,8 @@ public final class Subscription<T> {
 
 	/**
 	 * Lets a new subscription begin with past events that are still retained. By default
-	 * it gets none. Live events follow without a gap. It has no effect on a subscription
-	 * that exists, so it can stay in the code.
+	 * it gets none. Live events come next, without a gap. It has no effect on a
+	 * subscription that exists, so it can stay in the code.
 	 * @param since {@code beginning}, an age such as {@code 2d}, or a time such as
 	 * {@code 2027-01-31T06:00:00Z}
 	 */

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens the transactions of {@link Attempt#completeInTransaction
  * Attempt.completeInTransaction} and {@link Message#stepInTransaction
- * Message.stepInTransaction}, on the database that holds the jobs. Pass {@link #of of} to
+ * Message.stepInTransaction}, on the database that has the jobs. Pass {@link #of of} to
  * {@link Worker.Builder#transactions Worker.Builder.transactions}, or implement this for
  * a framework that manages transactions.
  */

@@ -50,7 +50,7 @@ final class HandlerMethod {
 
 	private final @Nullable Completion completion;
 
-	/** Is null unless the method holds a connection of Postrider's data source. */
+	/** Is null unless the method uses a connection of Postrider's data source. */
 	private final @Nullable PoolShare poolShare;
 
 	HandlerMethod(BeanMethod source, Object bean, boolean isJob, SpringTransactions transactions) {

@@ -101,7 +101,7 @@ final class ListenerTypes implements PayloadTypes {
 	private @Nullable Type ofOtherClass(Class<?> owner, boolean hasHeader) {
 		Class<?> parameter = this.wanted.toClass();
 		if (owner.isAssignableFrom(parameter) || Modifier.isAbstract(parameter.getModifiers())) {
-			// Earlier versions wrote no header, so without one it may still be a
+			// Earlier releases wrote no header, so without one it may still be a
 			// subclass.
 			return (!hasHeader && TypeArguments.mayShareObjects(owner, parameter)) ? declared() : null;
 		}

@@ -8,8 +8,8 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Notices an application in a schema of its own. Its database may hold further copies of
- * it, which would all share Postrider's default schema.
+ * Notices an application in a schema of its own. Its database may contain further copies
+ * of it, which would all share Postrider's default schema.
  */
 final class NeighbourSchemas {
 

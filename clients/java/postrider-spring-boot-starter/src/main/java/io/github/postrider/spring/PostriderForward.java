@@ -19,7 +19,7 @@ import java.lang.annotation.Target;
  * </pre>
  * <p>
  * Classes whose annotations have the same name share one subscription, and so their
- * order. Those annotations must be equal. On a supertype, the annotation holds for all
+ * order. Those annotations must be equal. On a supertype, the annotation applies to all
  * event classes below it.
  * <p>
  * Text attributes may have property placeholders. The properties under
@@ -89,7 +89,7 @@ public @interface PostriderForward {
 	 */
 	String policy() default "";
 
-	/** Holds the annotations of a class that has several. */
+	/** Contains the annotations of a class that has several. */
 	@Target({ ElementType.TYPE, ElementType.ANNOTATION_TYPE })
 	@Retention(RetentionPolicy.RUNTIME)
 	@Documented

@@ -85,7 +85,7 @@ public @interface PostriderJob {
 
 	/**
 	 * Runs the jobs of each key one at a time and in order, as in
-	 * {@code inOrder = OnFailure.PARK}. Give one value, which says what follows when a
+	 * {@code inOrder = OnFailure.PARK}. Give one value, which says what happens when a
 	 * job fails for good. Empty keeps the order of the {@link #policy policy}, by default
 	 * none. See {@link Policy#inOrder Policy.inOrder}.
 	 */

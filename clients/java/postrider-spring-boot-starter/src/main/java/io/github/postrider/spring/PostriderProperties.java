@@ -82,8 +82,8 @@ record PostriderProperties(@DefaultValue("true") boolean enabled, @DefaultValue(
 	 * @param relay Whether to fan out events, enqueue periodic jobs and apply retention.
 	 * Some process must.
 	 * @param sinks Whether to also deliver to brokers and webhook endpoints.
-	 * @param continueAfterRollback Whether to go on with jobs that a higher version has
-	 * continued, once no worker has that version. Otherwise they are held.
+	 * @param continueAfterRollback Whether to go on with jobs that a higher workflow
+	 * version has continued, once no worker has that version. Otherwise they are held.
 	 */
 	record WorkerSettings(@DefaultValue("true") boolean autoStartup, @Nullable Integer concurrency,
 			@DefaultValue Map<String, Integer> queues, @DefaultValue List<String> onlyQueues,

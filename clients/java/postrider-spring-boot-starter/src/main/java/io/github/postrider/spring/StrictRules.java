@@ -7,7 +7,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
 /**
- * Refuses under {@code postrider.strict} what earlier versions have allowed, or else
+ * Refuses under {@code postrider.strict} what earlier releases have allowed, or else
  * warns once.
  */
 final class StrictRules {

@@ -31,7 +31,7 @@
  * <tr>
  * <td>{@code schema}</td>
  * <td>{@code postrider}</td>
- * <td>The database schema that holds Postrider's tables. Applications that share it share
+ * <td>The database schema that has Postrider's tables. Applications that share it share
  * their events.</td>
  * </tr>
  * <tr>
@@ -128,8 +128,8 @@
  * <tr>
  * <td>{@code worker.continue-after-rollback}</td>
  * <td>{@code false}</td>
- * <td>Whether to go on with jobs that a higher version has continued, once no worker has
- * that version. Otherwise they are held.</td>
+ * <td>Whether to go on with jobs that a higher workflow version has continued, once no
+ * worker has that version. Otherwise they are held.</td>
  * </tr>
  * <tr>
  * <td>{@code worker.name}</td>
