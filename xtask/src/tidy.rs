@@ -4,6 +4,7 @@
 //! it failing on a bad sample. There is one escape hatch: SQL in a Rust string is accepted after a
 //! `// tidy: sql — REASON` comment.
 
+mod areas;
 mod circles;
 mod edges;
 mod job_tables;
@@ -71,6 +72,7 @@ pub(crate) async fn run() -> anyhow::Result<()> {
     let mut problems: Vec<Problem> = files.iter().flat_map(check).collect();
     problems.extend(edges::check(&metadata().await?));
     problems.extend(layers::check(&files));
+    problems.extend(areas::check(&files));
     problems.extend(circles::check(&files));
     problems.extend(packages::check(&files));
     problems.extend(links::check(&files, &paths));
