@@ -1,5 +1,5 @@
--- Takes over from the `enqueue` of earlier releases: that of schema 56 lacks the parameter
--- `headers`, and that of schemas 69 and 80 lacks the deadline.
+-- Takes over from the `enqueue` of earlier releases: up to version 0.1.1 it lacks the parameter
+-- `headers`, and up to 0.3.0 the deadline.
 --
 -- Such a function is renamed and not dropped, because calls may be under way, and views and
 -- functions of the application may depend on it. Its roles get the new one in the same transaction.
@@ -20,10 +20,12 @@ begin
     continue when former.function is null;
 
     if to_regproc({schema_literal} || '.' || former.new_name) is not null then
-      -- That release has installed its functions again. A load without rows has no lock-out.
+      -- The earlier release has installed its function again, which it can after a load without
+      -- rows, because that removes the lock-out.
       execute format('drop function %s', former.function);
       continue;
     end if;
+
     execute format('alter function %s rename to %I', former.function, former.new_name);
 
     for allowed in
@@ -38,6 +40,7 @@ begin
 end
 $$;
 
+-- The two renamed functions, which now only call `enqueue`.
 create or replace function {schema}.enqueue_without_headers(
   kind text, arguments jsonb default '{}', run_at timestamptz default null,
   delay interval default null, priority text default null, max_attempts integer default null,

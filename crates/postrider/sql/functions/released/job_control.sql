@@ -1,3 +1,5 @@
+-- What version 0.3.0 needs of the functions that cancel jobs and report their state.
+
 -- Cancels a job for version 0.3.0, whose `reason` is the text of the error.
 create or replace function {schema}.cancel_unfinished(job_id bigint, reason text, at timestamptz)
   returns table (was text, lane_id bigint) language plpgsql as $$

@@ -1,23 +1,27 @@
 -- What the statements of version 0.3.0 call to claim from a batched subscription with order. These
 -- functions have the owner's rights, because that version's role may not call the newer ones.
 
--- Follows no lease, so a pipelined sink of that version is slower. It gets nothing from a stream
+-- Claims as `claim_by_key` does, and ignores `may_follow` and `has_room`. So a key's jobs wait for
+-- the lease before them, which slows a pipelined sink of that version. Claims nothing from a stream
 -- that has an owner.
 create or replace function {schema}.claim_batches(
   session uuid, subscription integer, most integer, surplus integer, takes_runs boolean,
   is_sink boolean, since timestamptz, at timestamptz, may_follow bigint[] default '{}',
   has_room boolean default false, out lease_token bigint, out next_turn_at timestamptz)
   language sql security definer set search_path = pg_catalog, pg_temp as $$
-  select * from {schema}.claim_by_key(session, subscription, most, surplus, takes_runs, is_sink, since, at)
+  select *
+  from {schema}.claim_by_key(session, subscription, most, surplus, takes_runs, is_sink, since, at)
 $$;
 
--- The hash by which that version tells the keys of a lease apart, and which its fan-outs store.
+-- Returns the hash by which that version tells the keys of a lease apart, and which its fan-outs
+-- store. It is the lower 31 bits of the id of the key's lane.
 create or replace function {schema}.key_hash(subscription_id integer, tenant text, key text)
   returns integer language sql immutable as $$
   select (hashtextextended(coalesce(key, ''), hashtextextended(tenant, subscription_id))
     & 2147483647)::integer
 $$;
 
+-- Returns the `key_hash` of each of these events.
 create or replace function {schema}.key_hashes_of_events(
   subscription integer, seqs bigint[], times timestamptz[])
   returns integer[] language sql stable security definer set search_path = pg_catalog, pg_temp as $$

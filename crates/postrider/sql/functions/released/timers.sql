@@ -1,4 +1,4 @@
--- Takes over from the `set_timer` and `timer_preview` of schema 80, which lack `expires_after`.
+-- Takes over from the `set_timer` and `timer_preview` of version 0.3.0, which lack `expires_after`.
 
 -- `set_timer` is renamed and not dropped, because functions of the application may depend on it.
 do $$
@@ -11,7 +11,8 @@ begin
   elsif to_regproc({schema_literal} || '.set_timer_without_expiry') is null then
     execute format('alter function %s rename to set_timer_without_expiry', former);
   else
-    -- That release has installed its functions again. A load without rows has no lock-out.
+    -- That release has installed its function again, which it can after a load without rows,
+    -- because that removes the lock-out.
     execute format('drop function %s', former);
   end if;
 end

@@ -1,4 +1,5 @@
--- What inner areas call of Citus: whether this database is a coordinator or a shard.
+-- What inner areas ask about Citus: whether it routes events, whether this database is the
+-- coordinator, and which shard has a tenant.
 
 -- Returns `citus_call`, which exists once `postrider citus install` has run.
 create or replace function {schema}.citus_router() returns regprocedure language sql stable as $$
@@ -6,6 +7,7 @@ create or replace function {schema}.citus_router() returns regprocedure language
   where p.proname = 'citus_call' and p.pronamespace = {schema_literal}::regnamespace
 $$;
 
+-- Returns whether this database is the coordinator of a Citus cluster.
 create or replace function {schema}.citus_is_coordinator() returns boolean
   language plpgsql stable as $$
 begin
@@ -16,19 +18,24 @@ begin
 end
 $$;
 
--- Returns the shard of a tenant, in the oldest of the tables by which calls are routed. Null: it is
--- empty, and the distribution column is no text. Errors are not caught, because Citus sends each
--- savepoint to the nodes. `get_shard_id_for_distribution_column` would need the right to read that
--- table.
+-- Returns the shard of a tenant, in the oldest of the tables by which calls are routed. Returns
+-- null for the empty tenant if the distribution column is not a text.
+--
+-- A tenant that is no value of that column's type raises an error. It is not caught, because Citus
+-- sends each savepoint to the nodes. Citus's own `get_shard_id_for_distribution_column` would need
+-- the right to read the table.
 create or replace function {schema}.citus_shard(tenant text) returns bigint
   language plpgsql stable strict as $$
 declare
   router oid := {schema}.citus_router();
-  type record;
+  column_type record;
   hash integer;
   relation regclass := (
-    select s.logicalrelid from pg_dist_shard s join pg_dist_partition p using (logicalrelid)
-    where p.colocationid = (select o.colocationid from pg_dist_object o
+    select s.logicalrelid
+    from pg_dist_shard s
+    join pg_dist_partition p using (logicalrelid)
+    where p.colocationid = (
+      select o.colocationid from pg_dist_object o
       where o.classid = 'pg_proc'::regclass and o.objid = router)
     order by s.shardid limit 1);
 begin
@@ -37,15 +44,26 @@ begin
       using message = 'the tables by which events were routed are gone',
       hint = 'Run `postrider citus install`.';
   end if;
-  select format_type(t.oid, -1) as name, t.typcategory = 'S' as is_text into type
-    from pg_proc p join pg_type t on t.oid = p.proargtypes[0] where p.oid = router;
-  if tenant = '' and not type.is_text then
+
+  -- The router's first parameter has the type of the distribution column.
+  select format_type(t.oid, -1) as name, t.typcategory = 'S' as is_text into column_type
+  from pg_proc p
+  join pg_type t on t.oid = p.proargtypes[0]
+  where p.oid = router;
+  if tenant = '' and not column_type.is_text then
     return null;
   end if;
-  execute format('select worker_hash($1::%s)', type.name) into hash using tenant;
-  return (select s.shardid from pg_dist_shard s where s.logicalrelid = relation
-    and case when s.logicalrelid = relation
-      then hash between s.shardminvalue::integer and s.shardmaxvalue::integer end);
+
+  execute format('select worker_hash($1::%s)', column_type.name) into hash using tenant;
+
+  -- The `case` keeps the casts from the shards of other tables, whose bounds may be no integers.
+  return (
+    select s.shardid from pg_dist_shard s
+    where s.logicalrelid = relation
+      and case
+        when s.logicalrelid = relation
+          then hash between s.shardminvalue::integer and s.shardmaxvalue::integer
+      end);
 end
 $$;
 

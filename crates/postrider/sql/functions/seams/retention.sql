@@ -1,6 +1,6 @@
--- What inner areas call of retention: how long events are kept.
+-- What inner areas ask about retention: how long events are kept.
 
--- The shortest and the longest retention of any event. Always one row.
+-- Returns the shortest and the longest retention of any event.
 create or replace function {schema}.retention_range(out shortest interval, out longest interval)
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select min(r.retention), max(r.retention) from (
@@ -9,11 +9,11 @@ create or replace function {schema}.retention_range(out shortest interval, out l
     select event_retention from {schema}.setting) r
 $$;
 
--- A type's retention: that of the rule that names it, else the longest matching one, else the
--- default. A glob gets the longest of all.
+-- Returns a type's retention: that of the rule that names it, else the longest of the rules that
+-- match it, else the default. A glob gets the longest retention of all.
 --
--- Groups expire with the events of their type. So the two types of `children.sql`, which have no
--- events, get theirs here.
+-- A group expires with the events of its type. The groups of `steps/children.sql` have two types
+-- without events, which therefore get their retentions here.
 create or replace function {schema}.retention_of(type text) returns interval
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select coalesce(

@@ -1,63 +1,68 @@
--- What the core calls of steps, children and groups.
+-- What the core calls of steps, children and groups. `job_ends.sql` has the effects of a job's end.
 
--- Returns a group that cannot finish during this transaction, unless it already has. Creates it if
--- necessary.
+-- Returns a group, which it creates if necessary, and locks it. The group then cannot finish during
+-- this transaction, unless it has finished already.
 create or replace function {schema}.hold_group(tenant text, name text) returns {schema}.job_group
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
-  held {schema}.job_group;
+  locked {schema}.job_group;
 begin
   perform {schema}.check_text('group', name, 1024, null),
     {schema}.check_text('tenant', tenant, 255, null);
+
   loop
-    select * into held from {schema}.job_group g
+    select * into locked from {schema}.job_group g
     where g.tenant = hold_group.tenant and g.name = hold_group.name for key share;
     if found then
-      return held;
+      return locked;
     end if;
+
     insert into {schema}.job_group (tenant, name) values (hold_group.tenant, hold_group.name)
       on conflict do nothing;
   end loop;
 end
 $$;
 
--- Adds the jobs of a batch to their groups. `ids` are theirs in order, and `found_ids` those that
--- existed before.
+-- Adds the jobs of a call of `enqueue_many` to their groups. `ids` has the id of each of `jobs`,
+-- and `found_ids` the unique jobs among them that existed before.
 create or replace function {schema}.join_groups(jobs jsonb, ids bigint[], found_ids bigint[])
   returns void language plpgsql as $$
 declare
   joining record;
-  held {schema}.job_group;
+  locked {schema}.job_group;
 begin
   for joining in
     select coalesce(e.job ->> 'tenant', '') as tenant, e.job ->> 'group' as name,
       array_agg(ids[e.place]) as ids
     from jsonb_array_elements(jobs) with ordinality e(job, place)
-    where e.job ->> 'group' is not null group by 1, 2 order by 1, 2
+    where e.job ->> 'group' is not null
+    group by 1, 2
+    order by 1, 2
   loop
-    held := {schema}.hold_group(joining.tenant, joining.name);
-    if held.finished_at is not null then
+    locked := {schema}.hold_group(joining.tenant, joining.name);
+    if locked.finished_at is not null then
       perform {schema}.refuse('PR002', 'group',
-        format('group: %s has finished', to_json(held.name)), 'Use a new name for a new group.');
-    elsif held.cancelled_at is not null then
+        format('group: %s has finished', to_json(locked.name)), 'Use a new name for a new group.');
+    elsif locked.cancelled_at is not null then
       perform {schema}.refuse('PR002', 'group',
-        format('group: %s was cancelled', to_json(held.name)), 'Use a new name for a new group.');
+        format('group: %s was cancelled', to_json(locked.name)), 'Use a new name for a new group.');
     end if;
+
     insert into {schema}.group_member (group_id, job_id, was_found)
-      select held.id, i.id, i.id = any(found_ids) from unnest(joining.ids) i(id)
+      select locked.id, i.id, i.id = any(found_ids) from unnest(joining.ids) i(id)
       on conflict do nothing;
   end loop;
 end
 $$;
 
--- Cancels the children of a step, unless they are detached.
+-- Cancels the children of the step `w`, unless they are detached.
 create or replace function {schema}.cancel_children(w {schema}.job_step) returns void
   language plpgsql as $$
 declare
-  g {schema}.job_group := {schema}.children_of(w);
+  children {schema}.job_group := {schema}.children_of(w);
 begin
-  if not g.is_detached and g.finished_at is null then
-    perform {schema}.begin_cancelling(g.id);
+  if not children.is_detached and children.finished_at is null then
+    perform {schema}.begin_cancelling(children.id);
   end if;
 end
 $$;
@@ -74,7 +79,7 @@ begin
 end
 $$;
 
--- Returns when retention first looks at a step.
+-- Returns when retention first looks at a step that is stored at the time `at`.
 create or replace function {schema}.next_step_check(at timestamptz) returns timestamptz
   language plpgsql stable as $$
 begin

@@ -17,15 +17,26 @@ create or replace function {schema}.refuse(
   code text, field text, problem text, hint text default null, batch_position integer default null)
   returns void language plpgsql as $$
 declare
-  -- Client libraries let the commit after a caught refusal pass only if it loses nothing. A
-  -- caller that has itself made the first write says so with the setting.
-  writes text := case when pg_current_xact_id_if_assigned() is null
-    or current_setting('postrider.is_first_write', true) = 'on' then 'no_writes' else '' end;
+  -- Whether the transaction has written nothing, which the error tells in its `datatype`. Client
+  -- libraries let a commit after a caught refusal pass only then, because it loses nothing. A
+  -- function that has itself made the first write sets `postrider.is_first_write`.
+  writes text := case
+    when pg_current_xact_id_if_assigned() is null
+      or current_setting('postrider.is_first_write', true) = 'on'
+      then 'no_writes'
+    else ''
+  end;
 begin
-  -- Negative positions refer to jobs, positive ones to events.
-  problem := coalesce(case when batch_position < 0 then 'job ' || -batch_position
-    when batch_position > 0 then 'event ' || batch_position end || ' of the batch: ', '')
-      || problem;
+  -- `batch_position` counts the events of a batch from 1 upwards, and its jobs from -1 downwards.
+  -- Null and 0, which a watched table passes, add nothing to the message.
+  problem := coalesce(
+    case
+      when batch_position < 0 then 'job ' || -batch_position
+      when batch_position > 0 then 'event ' || batch_position
+    end || ' of the batch: ',
+    '') || problem;
+
+  -- An option of `raise` must not be null.
   if hint is null then
     raise exception using errcode = code, message = problem, column = field, constraint = code,
       datatype = writes;
@@ -35,23 +46,25 @@ begin
 end
 $$;
 
--- Returns up to three `names` most similar to `wanted`. Similarity counts shared letter pairs, so
--- it tolerates transposed letters.
+-- Returns up to three of `names` that are most similar to `wanted`, separated by commas, or null.
+-- Similarity is the share of letter pairs that two names have in common, so it tolerates transposed
+-- letters.
 create or replace function {schema}.most_alike(wanted text, names text[]) returns text
   language sql stable as $$
-  select string_agg(near.name, ', ' order by near.shared desc, near.name)
+  select string_agg(near.name, ', ' order by near.similarity desc, near.name)
   from (
-    select n.name, count(*)::float / greatest(length(n.name), length(wanted)) as shared
+    select n.name, count(*)::float / greatest(length(n.name), length(wanted)) as similarity
     from unnest(names) n(name)
     join lateral (
-      select distinct lower(substr(n.name, i, 2)) as piece
+      select distinct lower(substr(n.name, i, 2)) as pair
       from generate_series(1, greatest(length(n.name) - 1, 1)) i
-    ) theirs on true
-    where theirs.piece in (
-      select lower(substr(wanted, i, 2)) from generate_series(1, greatest(length(wanted) - 1, 1)) i)
+    ) of_name on true
+    where of_name.pair in (
+      select lower(substr(wanted, i, 2))
+      from generate_series(1, greatest(length(wanted) - 1, 1)) i)
     group by n.name
     having count(*)::float / greatest(length(n.name), length(wanted)) > 0.3
-    order by shared desc, n.name
+    order by similarity desc, n.name
     limit 3
   ) near
 $$;

@@ -41,8 +41,10 @@ begin
   if first is null then
     return;
   end if;
+
   return query select * from {schema}.event e
     where e.seq = any(seqs) and e.occurred_at between first and last;
+
   -- Rolling back the subtransaction releases the partition's locks, but keeps the returned rows.
   raise no_data_found;
 exception when no_data_found then
@@ -87,7 +89,8 @@ begin
 end
 $$;
 
--- Returns the events with these seqs, which ascend, and times, which lie between the two others.
+-- Returns the events with the given seqs and times. `seqs` must ascend, and all `times` must lie
+-- between `first_at` and `last_at`.
 create or replace function {schema}.read_events(
   seqs bigint[], times timestamptz[], first_at timestamptz, last_at timestamptz)
   returns setof {schema}.event language plpgsql set plan_cache_mode = force_generic_plan as $$
@@ -102,6 +105,8 @@ create or replace function {schema}.event_json(e {schema}.event) returns jsonb
   select jsonb_build_object(
       'id', e.id, 'seq', e.seq, 'type', e.type, 'subject', e.subject, 'key', e.key,
       'tenant', e.tenant, 'occurred_at', e.occurred_at, 'headers', coalesce(e.headers::jsonb, '{}'))
-    || case when e.body is null then jsonb_build_object('data', e.data)
-       else jsonb_build_object('body', encode(e.body, 'hex'), 'content_type', e.content_type) end
+    || case
+      when e.body is null then jsonb_build_object('data', e.data)
+      else jsonb_build_object('body', encode(e.body, 'hex'), 'content_type', e.content_type)
+    end
 $$;

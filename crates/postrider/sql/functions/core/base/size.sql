@@ -1,19 +1,19 @@
--- JSON size limits. The limit applies to PostgreSQL's text form, with numbers written out in full.
--- Preliminary checks decide whether that text is safe to produce.
+-- The size limit of payloads, arguments and results: the setting `data_bytes_max`.
+--
+-- For JSON, the limit applies to PostgreSQL's text form, in which numbers are written out in full.
+-- `1e131000` is stored in 16 bytes but takes 131,001 as text, and printing hundreds of such numbers
+-- takes seconds. So cheaper checks first decide whether that text is safe to produce.
 
--- Returns whether JSON is short enough to meet any limit. A small stored value may still be long as
--- text, so the text is measured after the cheap tests. The planner inlines this function.
+-- Returns whether JSON meets any limit, since `data_bytes_max` is at least 1024. The tests of the
+-- stored size come first, so that only a small value is printed. The planner inlines this function.
 create or replace function {schema}.is_short(data jsonb) returns boolean
   language sql stable as $$
   select pg_column_size(data) <= 1536 and pg_column_compression(data) is null
     and octet_length(data::text) <= 1024
 $$;
 
--- Returns the text size of JSON, and whether exponents expand it to over 32 times its stored size:
--- `1e131000` is stored in 16 bytes but takes 131,001 as text. Printing hundreds of such numbers
--- takes seconds, so their digits are counted instead if the value could hold that many, or if it is
--- small but failed `is_short`. Tiny numbers have at most 16,383 digits, and matter only in values
--- that could hold thousands of them.
+-- Returns the size of JSON as text, and whether exponents expand it to over 32 times its stored
+-- size. Where printing could take long, `bytes` is only an estimate from the digits of its numbers.
 create or replace function {schema}.json_size(data jsonb, out bytes bigint, out is_expanded boolean)
   language plpgsql stable as $$
 declare
@@ -21,20 +21,34 @@ declare
   stored bigint := pg_column_size(
     case when jsonb_typeof(data) in ('object', 'array') then data #- '{}' else data end);
 begin
+  -- Whether to count digits before printing depends on the stored size:
+  --
+  --   over 64 KiB    Always. There is room for thousands of tiny numbers, of 16,383 digits each.
+  --   up to 64 KiB   If there is a huge number. There is room for hundreds of them.
+  --   up to 4 KiB    Never. There is room for too few.
+  --   up to 1,536 B  If there is a huge number, because such a value has failed `is_short`.
   if stored > 65536
-    or stored not between 1537 and 4096 and data @? 'strict $.** ? (@.abs() >= 1e1024)' then
-    -- In a numeric's binary form, bytes three and four hold the number of four-digit groups before
-    -- the decimal point, minus one.
-    select sum(scale(n::numeric) + case when get_byte(b, 2) < 128
-        then 4 * (256 * get_byte(b, 2) + get_byte(b, 3) + 1) else 1 end) into bytes
-      from jsonb_path_query(data, 'strict $.** ? (@.abs() >= 1e32 || @.abs() < 1e-32)') n
-      cross join numeric_send(n::numeric) b;
+    or stored not between 1537 and 4096 and data @? 'strict $.** ? (@.abs() >= 1e1024)'
+  then
+    -- `scale` counts the digits after the decimal point. For those before it, the bytes 2 and 3 of
+    -- a numeric's binary form have the number of four-digit groups, minus one. That is negative for
+    -- a number below 1.
+    select sum(scale(number::numeric) + case
+        when get_byte(encoded, 2) < 128
+          then 4 * (256 * get_byte(encoded, 2) + get_byte(encoded, 3) + 1)
+        else 1
+      end)
+    into bytes
+    from jsonb_path_query(data, 'strict $.** ? (@.abs() >= 1e32 || @.abs() < 1e-32)') number
+    cross join numeric_send(number::numeric) encoded;
   end if;
 
   is_expanded := coalesce(bytes > 32 * stored, false);
-  -- The count is approximate, but twice the limit leaves no doubt.
+
+  -- Measures the text, unless the estimate leaves no doubt because it is over twice the limit.
   if not is_expanded
-    and (bytes is null or bytes <= (select 2 * s.data_bytes_max from {schema}.setting s)) then
+    and (bytes is null or bytes <= (select 2 * s.data_bytes_max from {schema}.setting s))
+  then
     bytes := octet_length(data::text);
     is_expanded := bytes > 1024 and bytes > 32 * stored;
   end if;
@@ -74,7 +88,8 @@ begin
 end
 $$;
 
--- Validates an event whose payload has a limit of its own, above `data_bytes_max`.
+-- Validates an event whose payload may have up to `bytes_max` bytes, even if that is more than
+-- `data_bytes_max`. Incoming webhooks and `record_copy` have such limits.
 create or replace function {schema}.check_large_event(
   subject text, data jsonb, key text, tenant text, headers jsonb, body bytea, content_type text,
   bytes_max integer, batch_position integer)
@@ -83,11 +98,13 @@ declare
   bytes bigint := octet_length(body);
   is_expanded boolean;
 begin
-  -- An empty payload stands in for the real one.
-  perform {schema}.checked_data(null, subject, case when body is null then '{}'
-    else coalesce(data, '{}') end,
-    key, tenant, headers, case when body is not null then bytea '' end, content_type,
-    batch_position);
+  -- Checks the other fields. An empty payload stands in for the real one.
+  perform {schema}.checked_data(
+    null, subject,
+    case when body is null then '{}' else coalesce(data, '{}') end,
+    key, tenant, headers,
+    case when body is not null then bytea '' end,
+    content_type, batch_position);
 
   if body is null and not {schema}.is_short(data) then
     select z.bytes, z.is_expanded into bytes, is_expanded from {schema}.json_size(data) z;

@@ -1,14 +1,21 @@
--- Returns this schema's notification channel and advisory lock keys. `bell` is the wake lock, held
--- by a sleeping relay. `duty` is held by the leader, the only relay that may take the wake lock.
--- `routing` is shared by fan-outs, and exclusive for changes to types, subscriptions or routes.
+-- How a writer wakes the relay.
+--
+-- One relay is the *leader*. While it sleeps, it holds the *wake lock*. Every writer tries to share
+-- that lock, and sends a notification only if that fails. So a busy system sends none.
+
+-- Returns this schema's notification channel, and the keys of three advisory locks:
+--
+--   bell     the wake lock
+--   duty     held by the leader, the only relay that may take the wake lock
+--   routing  shared by fan-outs, and exclusive for changes to types, subscriptions or routes
 create or replace function {schema}.wake_keys(
   out channel text, out bell bigint, out duty bigint, out routing bigint)
   language sql immutable set search_path = pg_catalog, pg_temp as $$
   select {channel}, {bell_key}, {duty_key}, {routing_key}
 $$;
 
--- Wakes the leader at commit if it is asleep. `record` explains this, and it and `enqueue` do the
--- same inline to save a call.
+-- Wakes the leader at commit if it is asleep. If the notification queue is half full, the leader is
+-- left to find the work by polling. `record` and `enqueue` do the same inline, to save a call.
 create or replace function {schema}.wake_relay(reason text) returns void language plpgsql as $$
 begin
   if not pg_try_advisory_xact_lock_shared({bell_key})

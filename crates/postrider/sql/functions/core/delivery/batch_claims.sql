@@ -2,35 +2,41 @@
 -- that the claims of other subscriptions do not pay for their plans.
 
 -- Locks a subscription's next due rows, and returns how many of these rows together have at most
--- `most` jobs. The first row always counts. A job that died with its process is claimed alone, to
--- find out which job causes the crash.
+-- `most` jobs. The first row always counts.
+--
+-- A job that died with its process counts as `most` jobs. So it is claimed alone, which shows
+-- whether it causes the crash.
 create or replace function {schema}.rows_to_claim(
   subscription integer, of_priority integer, since timestamptz, until timestamptz, most bigint)
   returns bigint language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   due no scroll cursor for
     select case
-      -- Version 0.3.0 says so only in words.
-      when coalesce(j.ended_because = 'crashed', j.last_error like 'attempt % died with its process %')
+      -- Version 0.3.0 stores no reason, and tells a crash only by the text of the error.
+      when coalesce(
+          j.ended_because = 'crashed', j.last_error like 'attempt % died with its process %')
         then most
-      else coalesce(j.batch_size, 1) end
+      else coalesce(j.batch_size, 1)
+    end
     from {schema}.job j
     where j.subscription_id = subscription and j.priority = of_priority and j.state = 'pending'
       and j.due_at between since and until
     order by j.due_at, j.id for no key update skip locked;
-  jobs bigint;
+
+  jobs_in_row bigint;
   room bigint := most;
-  fitting bigint := 0;
+  fitting_rows bigint := 0;
 begin
   open due;
   while room > 0 loop
-    fetch due into jobs;
-    exit when not found or jobs > room and fitting > 0;
-    room := room - jobs;
-    fitting := fitting + 1;
+    fetch due into jobs_in_row;
+    exit when not found or jobs_in_row > room and fitting_rows > 0;
+    room := room - jobs_in_row;
+    fitting_rows := fitting_rows + 1;
   end loop;
   close due;
-  return fitting;
+
+  return fitting_rows;
 end
 $$;
 
@@ -38,13 +44,15 @@ $$;
 create or replace function {schema}.jobs_of_rows(row_ids bigint[]) returns bigint[]
   language plpgsql stable strict set plan_cache_mode = force_generic_plan as $$
 begin
-  return array(select unnest(coalesce((j.batch).ids, array[j.id])) from {schema}.job j
+  return array(
+    select unnest(coalesce((j.batch).ids, array[j.id]))
+    from {schema}.job j
     where j.id = any(row_ids));
 end
 $$;
 
 -- Like `jobs_of_rows`, for the rows that a claim has locked. This function is volatile, so it sees
--- their newest versions. It also lets the claim start each batch as a whole.
+-- their latest changes. It also lets the claim start each batch as a whole.
 create or replace function {schema}.claimed_jobs(row_ids bigint[]) returns bigint[]
   language plpgsql strict as $$
 begin

@@ -1,9 +1,9 @@
 -- Locks and completes leased jobs that may be in batches, for the functions that a handler calls in
--- its own transaction: those of `settle.sql` and `steps.sql`.
+-- its own transaction: those of `settle.sql` and `steps/steps.sql`.
 
--- Adds the jobs of a completed batch to `batched_count`, except for the one that its row stands
--- for, and returns `size`. Simultaneous calls can lose a count, which is acceptable for a chart of
--- rates.
+-- Counts the jobs of a completed batch in the sequence `batched_count`, and returns `size`. The
+-- batch's row is counted elsewhere as one job, so this adds `size - 1`, of which `nextval` adds
+-- one. Simultaneous calls can lose a count, which is acceptable for a chart of rates.
 create or replace function {schema}.count_batch(size smallint) returns smallint
   language plpgsql strict security definer set search_path = pg_catalog, pg_temp as $$
 begin
@@ -13,8 +13,8 @@ begin
 end
 $$;
 
--- Moves the rows that are leased under a token to the history, and returns the number of their
--- jobs.
+-- Completes the rows `ids` that are leased under a token, and returns the number of their jobs.
+-- Rows that are batches are left alone unless `batches` is set.
 create or replace function {schema}.complete_rows(
   ids bigint[], token bigint, output jsonb, batches boolean)
   returns bigint language plpgsql as $$
@@ -26,13 +26,16 @@ begin
     where j.id = any((select ids)::bigint[]) and j.lease_token = complete_rows.token
       and (batches or j.batch_size is null)
     returning j.*, {schema}.count_batch(j.batch_size)
-  ), kept as (
+  ),
+
+  kept as (
     {record_completed(
       jobs => gone,
       session => (select l.session_id from {schema}.lease l where l.token = complete_rows.token),
       at => clock_timestamp(),
       output => complete_rows.output)}
   )
+
   select coalesce(sum(coalesce(g.batch_size, 1)), 0) into jobs from gone g;
 
   return jobs;
@@ -45,25 +48,30 @@ create or replace function {schema}.split_whole(job_id bigint, token bigint) ret
   language plpgsql as $$
 begin
   perform {schema}.split_off((j.batch).ids, array_fill(token, array[j.batch_size]), false, true)
-  from {schema}.job j where j.id = {schema}.unfinished_row_of(job_id) and j.batch_size is not null;
+  from {schema}.job j
+  where j.id = {schema}.unfinished_row_of(job_id) and j.batch_size is not null;
 end
 $$;
 
--- Locks a running job against its settle and its rescue, and returns its tenant. It first takes
--- the job out of its batch, because the lock would otherwise stop the batch's other jobs too.
+-- Locks a running job against its settle and its rescue, and returns its tenant. Raises an error if
+-- the job is not leased under the token. A job in a batch first gets a row of its own, because the
+-- lock would otherwise stop the batch's other jobs too.
 create or replace function {schema}.hold_job(job_id bigint, token bigint) returns text
   language plpgsql as $$
 declare
   tenant text;
 begin
+  -- The second try finds a job that the first has taken out of its batch.
   for try in 1..2 loop
     select j.tenant into tenant from {schema}.job j
       where j.id = job_id and j.lease_token = token and j.batch_size is null for share;
     if found then
       return tenant;
     end if;
+
     perform {schema}.split_whole(job_id, token);
   end loop;
+
   perform {schema}.refuse_stale(job_id, token);
 end
 $$;

@@ -1,6 +1,7 @@
 -- The inbox: detects duplicate events in the transaction in which a consumer applies them.
 
--- Returns the parameter that determines an event's day: the id for a UUIDv7, otherwise the time.
+-- Returns which parameter of `first_time` determines an event's day, to name it in an error: the id
+-- for a UUIDv7, otherwise the time.
 create or replace function {schema}.inbox_field(event_id uuid) returns text
   language sql immutable as $$
   select case when replace(event_id::text, '-', '') ~ '^.{12}7.{3}[89ab]' then 'event_id'
@@ -18,6 +19,7 @@ begin
     perform {schema}.refuse('PR002', 'event_id',
       format('event_id: %s is a placeholder UUID', event_id));
   elsif digits ~ '^.{12}7.{3}[89ab]' then
+    -- The first 48 bits of a UUIDv7 are its time in milliseconds.
     day := date '1970-01-01' + (('x' || left(digits, 12))::bit(48)::bigint / 86400000)::integer;
   elsif occurred_at is null or not isfinite(occurred_at) then
     perform {schema}.refuse('PR002', 'occurred_at',
@@ -68,8 +70,9 @@ begin
     on conflict do nothing;
   is_first := found;
 
-  -- Check after the insert: its lock blocks retention, and an earlier run has already raised the
-  -- floor.
+  -- The sequence `inbox_floor` has the inbox's first day, counted from 1970. It is read after the
+  -- insert, whose lock blocks retention. A retention that came earlier has raised the first day
+  -- already.
   if day - date '1970-01-01' < (select f.last_value from {schema}.inbox_floor f) then
     perform {schema}.refuse('PR009', {schema}.inbox_field(event_id),
       format('%s: the event %s is dated %s, which is older than the inbox retention',
@@ -110,11 +113,11 @@ create or replace function {schema}.forget_inbox(at timestamptz, rows_max intege
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$
 declare
   first_day date;
-  part record;
+  expired record;
   result text := 'done';
-  gone bigint;
+  deleted bigint;
 begin
-  -- One caller at a time, so that the floor never moves back.
+  -- One caller at a time, so that the first day never moves back.
   begin
     execute format('lock table %s.inbox_default in share update exclusive mode', {schema_literal});
   exception when lock_not_available then
@@ -123,14 +126,17 @@ begin
 
   select greatest((at - s.inbox_retention)::date, date '1970-01-01' + f.last_value::integer)
     into first_day from {schema}.setting s, {schema}.inbox_floor f;
+
   -- Takes effect immediately in all sessions, even if this transaction rolls back.
   perform setval('{schema_in_literal}.inbox_floor', first_day - date '1970-01-01');
 
-  for part in select p.name from {schema}.partitions_of('inbox') p where p.day < first_day loop
+  for expired in
+    select p.name from {schema}.partitions_of('inbox') p where p.day < first_day
+  loop
     begin
-      execute format('truncate %s.%I', {schema_literal}, part.name);
+      execute format('truncate %s.%I', {schema_literal}, expired.name);
       begin
-        execute format('drop table %s.%I', {schema_literal}, part.name);
+        execute format('drop table %s.%I', {schema_literal}, expired.name);
       exception when lock_not_available then
         result := 'busy';
       end;
@@ -142,7 +148,8 @@ begin
 
   delete from {schema}.inbox_default i where i.ctid = any(array(
     select o.ctid from {schema}.inbox_default o where o.day < first_day limit rows_max));
-  get diagnostics gone = row_count;
-  return case when gone = rows_max then 'more' else result end;
+  get diagnostics deleted = row_count;
+
+  return case when deleted = rows_max then 'more' else result end;
 end
 $$;

@@ -22,9 +22,12 @@ begin
       'output: the exponents of its numbers make it too long',
       'Numbers are written out in full, so 1e5000 has 5001 digits. Send such numbers as strings.');
   end if;
+
+  -- Most jobs have a row of their own. Any other is taken out of its batch for a second try.
   if {schema}.complete_rows(array[job_id], token, output, false) = 1 then
     return;
   end if;
+
   perform {schema}.split_whole(job_id, token);
   if {schema}.complete_rows(array[job_id], token, output, false) = 0 then
     perform {schema}.refuse_stale(job_id, token);
@@ -43,10 +46,13 @@ begin
   if job_ids is null or cardinality(job_ids) > 1000 then
     perform {schema}.refuse('PR002', 'job_ids', 'job_ids: must be an array of at most 1000 ids');
   end if;
+
+  -- Gives the jobs rows that have no other jobs, and completes those rows as a whole.
   perform {schema}.split_off(job_ids, array_fill(token, array[cardinality(job_ids)]), true, true);
   lost := (select count(distinct id) from unnest(job_ids) id)
     - {schema}.complete_rows(job_ids, token, null, true);
   perform {schema}.keep_batches_whole(false);
+
   if lost > 0 then
     perform {schema}.refuse('PR005', 'token',
       format('%s of the jobs are no longer held under token %s', lost, token),
@@ -55,15 +61,17 @@ begin
 end
 $$;
 
--- Takes a job out of its batch, so that no handler's transaction has to split that. Returns its
--- tenant. Unlike `hold_job`, it usually writes nothing.
+-- Returns the tenant of a job, and raises an error if the job is not leased under the token. A job
+-- in a batch gets a row of its own here, so that no handler's transaction has to split the batch.
+-- Unlike `hold_job`, this usually locks and writes nothing.
 create or replace function {schema}.check_lease(job_id bigint, token bigint) returns text
   language plpgsql as $$
 begin
-  return coalesce((
-    select (select j.tenant from {schema}.job j where j.id = job_id)
-    -- The count is one only for a job that is leased under the token and has a row of its own.
-    from ({count_jobs(which => j.id = job_id and j.lease_token = token)}) c where c.jobs = 1),
+  return coalesce(
+    (select (select j.tenant from {schema}.job j where j.id = job_id)
+     -- The count is one only for a job that is leased under the token and has a row of its own.
+     from ({count_jobs(which => j.id = job_id and j.lease_token = token)}) c
+     where c.jobs = 1),
     {schema}.hold_job(job_id, token));
 end
 $$;

@@ -1,5 +1,5 @@
--- The steps of a fan-out that have plans of their own. `queries/core/fanout/fanout_owed.sql` has the
--- terms, and the part `fan_out` calls them.
+-- The steps of a fan-out that have plans of their own. The part `fan_out` calls them, and
+-- `queries/core/fanout/fanout_owed.sql` has the terms.
 
 -- Returns what a fan-out needs of each event, as `read_events` finds them. It is volatile, so that
 -- its snapshot is no older than the partitions that it reads.
@@ -23,6 +23,9 @@ $$;
 --   in `fanout_failure`, where scans do not meet it, until `fanout_behind.sql` takes it.
 -- - Otherwise it is taken, like every other event.
 --
+-- `seqs` ascend, and `checkpoint` is the relay's; see `relay_checkpoint`. Returns the seqs of the
+-- deferred events, and of those set behind.
+--
 -- Indexes: owed_pkey from the watermark, fanout_failure_pkey and fanout_failure_of_key.
 create or replace function {schema}.keep_order(
   seqs bigint[], times timestamptz[], checkpoint bigint[],
@@ -30,11 +33,12 @@ create or replace function {schema}.keep_order(
   language plpgsql strict set plan_cache_mode = force_generic_plan as $$
 declare
   last_seq constant bigint := seqs[cardinality(seqs)];
-  -- No other event lies between the locked ones if their numbers have no gap.
+  -- Owed events that are not locked here are sought below this seq. If the locked ones have no gap,
+  -- there can be none between them.
   others_below constant bigint :=
     case when last_seq - seqs[1] < cardinality(seqs) then seqs[1] else last_seq end;
 begin
-  -- Usually no event could have to wait, and then none is read.
+  -- Usually no earlier event is owed or failing, and then no event is read.
   if not exists ({earlier_owed(seqs => seqs, below => others_below, checkpoint => checkpoint)})
       and ((select min(f.seq) from {schema}.fanout_failure f) < last_seq) is not true then
     return;
@@ -42,12 +46,14 @@ begin
 
   with {ordered_types},
 
+  -- The locked events whose order matters.
   ordered as materialized (
     select e.seq, e.occurred_at, e.type, e.tenant::text as tenant, e.key::text as key
     from {schema}.scattered_events(seqs, times) e
     where e.type in (select type from ordered_types)
   ),
 
+  -- For each key, the first such event that is owed but not locked here.
   first_unlocked_of_key as materialized (
     select e.tenant::text as tenant, e.key::text as key, min(e.seq) as seq
     from (
@@ -58,7 +64,8 @@ begin
     group by 1, 2
   ),
 
-  -- One sort serves all keys, whatever the planner expects of their number.
+  -- The locked events that come after an unlocked one of their key. One sort serves all keys,
+  -- whatever the planner expects of their number.
   overtaking as materialized (
     select k.seq
     from (
@@ -67,7 +74,9 @@ begin
       from (
         select k.tenant, k.key, k.seq, true as is_locked from ordered k
         union all
-        select u.tenant, u.key, u.seq, false from first_unlocked_of_key u) k) k
+        select u.tenant, u.key, u.seq, false from first_unlocked_of_key u
+      ) k
+    ) k
     where k.is_locked and not k.is_next
   ),
 
@@ -86,16 +95,19 @@ begin
 end
 $$;
 
--- Decides which events get a job from subscriptions that filter or coalesce, and returns those as
--- the CTE `lists` of the part `fan_out` has them. `seqs` ascend. A subscription may have three
--- lists:
+-- Decides which events get a job from subscriptions that filter or coalesce. `event_seqs` ascend.
 --
--- - The events whose jobs are to be inserted.
--- - Those with a `filter_error`, whose jobs are stored here. To keep the fan-out's result short, it
---   is empty for all but ten subscriptions.
--- - Those that have `leaders`. If a subscription coalesces, the latest event of a tenant and
---   subject is the *leader*, whose job also delivers its *followers*. Events with a filter error
---   coalesce only with each other.
+-- If a subscription coalesces, the latest event of a tenant and subject is the *leader*, whose job
+-- also delivers the earlier ones. Events with a filter error coalesce only with each other.
+--
+-- Returns rows of parallel arrays, as the CTE `lists` of the part `fan_out` has them. `ids` are the
+-- ids of the jobs. A subscription may have three rows:
+--
+-- - The events whose jobs the caller must insert.
+-- - With `filter_error`: the events on which its filter failed, whose jobs are stored here. To keep
+--   the result short, the error is an empty text for all but ten subscriptions.
+-- - With `leaders`: the events that get no job of their own, each with its leader and that one's
+--   job.
 create or replace function {schema}.select_events(
   subscriptions integer[], event_seqs bigint[], event_times timestamptz[], at timestamptz)
   returns table (subscription_id integer, ids bigint[], seqs bigint[], times timestamptz[],
@@ -114,7 +126,8 @@ begin
         seqs => event_seqs, times => event_times, first_at => first_at, last_at => last_at)}
     ),
 
-    -- The subscriptions that select alike among the events of a type, which are matched once.
+    -- Groups the subscriptions to a type that have the same tenant, filter and coalescing, so that
+    -- each group is matched once.
     audiences as materialized (
       select r.type, s.tenant, (array_agg(s.filter))[1] as filter, s.coalesces,
         array_agg(s.id) as subscription_ids
@@ -134,9 +147,10 @@ begin
       from (
         select e.seq, e.occurred_at, e.id, e.type, e.tenant, e.subject, e.key, e.headers,
           -- Each filter gets a copy of the payload, so a large one is cut down to what they name.
-          case when pg_column_size(e.data) <= 65536 then e.data
-          else {schema}.data_for_filters(e.data, array(
-            select a.filter from audiences a where a.type = e.type and a.filter is not null))
+          case
+            when pg_column_size(e.data) <= 65536 then e.data
+            else {schema}.data_for_filters(e.data, array(
+              select a.filter from audiences a where a.type = e.type and a.filter is not null))
           end as data
         from events e
         offset 0) e
@@ -144,6 +158,7 @@ begin
       where {serves_tenant(own => a.tenant, tenant => e.tenant)}
     ),
 
+    -- A row for each pair of an event and a subscription whose filter has not rejected it.
     passed as not materialized (
       select m.*, unnest(m.subscription_ids) as subscription_id
       from matches m
@@ -155,15 +170,20 @@ begin
       select j.*, nextval('{schema_in_literal}.job_id_seq') as job_id
       from (
         select p.subscription_id, p.seq, p.occurred_at, p.tenant, p.key, p.verdict as error,
-          null::bigint[] as followers
+          null::bigint[] as coalesced_seqs
         from passed p
         where p.coalesced_subject is null
 
         union all
 
-        select p.subscription_id, max(p.seq), (array_agg(p.occurred_at order by p.seq desc))[1],
-          p.tenant, (array_agg(p.key order by p.seq desc))[1],
-          (array_agg(p.verdict order by p.seq desc))[1], array_remove(array_agg(p.seq), max(p.seq))
+        -- The latest event of each subject leads.
+        select p.subscription_id,
+          max(p.seq),
+          (array_agg(p.occurred_at order by p.seq desc))[1],
+          p.tenant,
+          (array_agg(p.key order by p.seq desc))[1],
+          (array_agg(p.verdict order by p.seq desc))[1],
+          array_remove(array_agg(p.seq), max(p.seq))
         from passed p
         where p.coalesced_subject is not null
         group by p.subscription_id, p.tenant, p.coalesced_subject, p.verdict is null
@@ -171,6 +191,7 @@ begin
         order by subscription_id, seq) j
     ),
 
+    -- The jobs whose filter failed, as `store_filter_errors` needs them.
     unjudged as materialized (
       select j.*, s.priority, s.lane_on_failure
       from jobs j
@@ -181,6 +202,7 @@ begin
 
     {store_filter_errors(jobs => unjudged, origin => 'fanout', at => at)}
 
+    -- The rows of the jobs to insert, and of the filter errors.
     select j.subscription_id, array_agg(j.job_id), array_agg(j.seq), array_agg(j.occurred_at),
       array_agg(j.tenant), array_agg(j.key), null::bigint[],
       case
@@ -196,18 +218,22 @@ begin
 
     union all
 
-    select f.subscription_id, array_agg(f.job_id), array_agg(f.seq), null, null, null,
-      array_agg(f.leader), null
+    -- The rows with `leaders`.
+    select c.subscription_id, array_agg(c.job_id), array_agg(c.seq), null, null, null,
+      array_agg(c.leader), null
     from (
-      select j.subscription_id, j.job_id, j.seq as leader, unnest(j.followers) as seq from jobs j
-      where j.followers is not null) f
-    group by f.subscription_id;
+      select j.subscription_id, j.job_id, j.seq as leader, unnest(j.coalesced_seqs) as seq
+      from jobs j
+      where j.coalesced_seqs is not null) c
+    group by c.subscription_id;
 end
 $$;
 
--- Inserts a fan-out's jobs for a batched subscription, whose `ids` ascend, as rows of up to `size`
--- jobs. With a `session`, it tries to lease them to that owner of the stream; see `lease_to_owner`.
--- Returns whether they have started.
+-- Inserts a fan-out's jobs for a batched subscription, as rows of up to `size` jobs. The arrays
+-- have an entry for each job, and `ids` ascend.
+--
+-- With a `session`, it tries to lease the jobs at once to that owner of the stream;
+-- `lease_to_owner` explains `last_token` and `keys_away`. Returns whether they were leased.
 create or replace function {schema}.insert_batches(
   subscription integer, job_priority smallint, size integer, in_order boolean,
   ids bigint[], seqs bigint[], times timestamptz[], tenants text[], keys text[], at timestamptz,
@@ -217,6 +243,8 @@ declare
   lane constant bigint := case when in_order then {schema}.shared_lane(subscription) end;
   key_lanes bigint[];
   token bigint;
+
+  -- For each row to insert, the positions of its first and last job in the arrays.
   firsts integer[];
   lasts integer[];
   position_reached integer := 0;
@@ -229,9 +257,9 @@ begin
     size := 1;
   end if;
 
-  -- The ids of a batch must span less than `size`, which is at most 1,000, because lookups seek a
-  -- job's batch only that far below its id. Other sessions draw ids too, so a row may have fewer
-  -- jobs.
+  -- Cuts the jobs into rows. The ids of a row must span less than `size`, which is at most 1,000,
+  -- because lookups seek a job's batch only that far below its id. Other sessions draw ids too, so
+  -- a row may have fewer jobs. `width_bucket` counts the ids up to a value.
   while position_reached < cardinality(ids) loop
     firsts := firsts || position_reached + 1;
     position_reached := width_bucket(ids[position_reached + 1] + size - 1, ids);
@@ -243,6 +271,7 @@ begin
       select {schema}.lane_of(subscription, 'key', e.tenant, e.key)
       from (select unnest(tenants) as tenant, unnest(keys) as key) e);
   end if;
+
   if session is not null then
     token := {schema}.lease_to_owner(
       session, subscription, last_token, keys_away, ids, key_lanes, at);
@@ -272,6 +301,7 @@ begin
   if token is null and in_order then
     {call_lanes(jobs => (select subscription as subscription_id, lane as lane_id), due_at => at)};
   end if;
+
   return token is not null;
 end
 $$;

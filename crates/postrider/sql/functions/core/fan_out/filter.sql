@@ -3,60 +3,69 @@
 -- A statement cannot put a timeout on its own JSON path evaluation, so the cost is estimated
 -- beforehand from the path and the event.
 
--- Estimates a filter's complexity. `lists` is 1 if it scans each array once, 2 if it compares every
--- item of one array with every item of another, and so on. `levels` is the nesting depth of `.**`.
--- Sibling conditions do not add up.
+-- Estimates the cost of a filter from its text. `lists` is 1 if it scans each array once, 2 if it
+-- compares every item of one array with every item of another, and so on. `levels` is the number of
+-- nested `.**`.
+--
+-- Costs add up within one condition. Of the conditions that `&&` or `||` join, the highest counts.
 create or replace function {schema}.filter_work(
   filter jsonpath, out lists integer, out levels integer) language plpgsql immutable as $$
 declare
-  sign text;
-  -- For each open parenthesis: the cost of the current condition, and the maximum so far.
-  lists_here integer[] := '{0}';
+  token text;
+  -- The arrays are stacks, with an entry for each open parenthesis. These four have the cost of the
+  -- current condition, and the highest cost of the conditions before it.
+  lists_now integer[] := '{0}';
   lists_most integer[] := '{0}';
-  levels_here integer[] := '{0}';
+  levels_now integer[] := '{0}';
   levels_most integer[] := '{0}';
   -- Whether the current condition already refers to the current item (`@`). The first reference is
   -- free, because it amounts to one pass over the array.
   has_item boolean[] := '{false}';
+  -- Whether the parenthesis is that of a filter expression, `?(`, which has an item of its own.
   is_filter boolean[] := '{false}';
   depth integer := 1;
 begin
-  for sign in
-    select m[1] from regexp_matches(regexp_replace(filter::text, '"([^"\\]|\\.)*"', '', 'g'),
+  -- Reads the tokens `.**`, `?(`, `(`, `)`, `$`, `@`, `&&` and `||`, outside quoted strings.
+  for token in
+    select m[1]
+    from regexp_matches(
+      regexp_replace(filter::text, '"([^"\\]|\\.)*"', '', 'g'),
       '(\.\*\*|\?\(|[()$@]|&&|\|\|)', 'g') m
   loop
-    if sign in ('(', '?(') then
+    if token in ('(', '?(') then
       depth := depth + 1;
-      lists_here[depth] := 0;
+      lists_now[depth] := 0;
       lists_most[depth] := 0;
-      levels_here[depth] := 0;
+      levels_now[depth] := 0;
       levels_most[depth] := 0;
-      has_item[depth] := sign = '(' and has_item[depth - 1];
-      is_filter[depth] := sign = '?(';
-    elsif sign = ')' then
+      has_item[depth] := token = '(' and has_item[depth - 1];
+      is_filter[depth] := token = '?(';
+    elsif token = ')' then
+      -- The cost of the parenthesis is added to the condition around it.
       depth := depth - 1;
-      lists_here[depth] :=
-        lists_here[depth] + greatest(lists_here[depth + 1], lists_most[depth + 1]);
-      levels_here[depth] :=
-        levels_here[depth] + greatest(levels_here[depth + 1], levels_most[depth + 1]);
+      lists_now[depth] :=
+        lists_now[depth] + greatest(lists_now[depth + 1], lists_most[depth + 1]);
+      levels_now[depth] :=
+        levels_now[depth] + greatest(levels_now[depth + 1], levels_most[depth + 1]);
       has_item[depth] := has_item[depth] or not is_filter[depth + 1] and has_item[depth + 1];
-    elsif sign = '@' and not has_item[depth] then
+    elsif token = '@' and not has_item[depth] then
       has_item[depth] := true;
-    elsif sign in ('$', '@') then
-      lists_here[depth] := lists_here[depth] + 1;
-    elsif sign = '.**' then
-      levels_here[depth] := levels_here[depth] + 1;
+    elsif token in ('$', '@') then
+      lists_now[depth] := lists_now[depth] + 1;
+    elsif token = '.**' then
+      levels_now[depth] := levels_now[depth] + 1;
     else
-      lists_most[depth] := greatest(lists_most[depth], lists_here[depth]);
-      levels_most[depth] := greatest(levels_most[depth], levels_here[depth]);
-      lists_here[depth] := 0;
-      levels_here[depth] := 0;
+      -- `&&` or `||` begins a new condition.
+      lists_most[depth] := greatest(lists_most[depth], lists_now[depth]);
+      levels_most[depth] := greatest(levels_most[depth], levels_now[depth]);
+      lists_now[depth] := 0;
+      levels_now[depth] := 0;
       has_item[depth] := false;
     end if;
   end loop;
 
-  lists := greatest(lists_here[1], lists_most[1], 1);
-  levels := greatest(levels_here[1], levels_most[1]);
+  lists := greatest(lists_now[1], lists_most[1], 1);
+  levels := greatest(levels_now[1], levels_most[1]);
 end
 $$;
 
@@ -67,22 +76,27 @@ create or replace function {schema}.filter_takes_long(filter jsonpath, event jso
 declare
   path text := filter::text;
   work record := {schema}.filter_work(filter);
-  -- No value is stored in less than four bytes.
+  -- An upper bound for the items of all arrays. No value is stored in less than four bytes.
   items numeric := pg_column_size(event) / 4;
 begin
+  -- Each further `.**` visits an item once for each level above it. The estimate assumes eight such
+  -- levels on average, so it does not cover an event with over sixteen.
   if work.levels > 1 and (items * 8 ^ (work.levels - 1) > 5000000 or event @? '$.**{17}') then
     return true;
+  -- Comparisons are most numerous if the items are spread evenly over the lists.
   elsif work.lists = 1 or (items / work.lists) ^ work.lists <= 10000000 then
     return false;
   elsif path !~ '@|\.\*|keyvalue' then
     -- The path uses only fields and indexes from the root, so their items can be counted.
     select count(*) into items
-      from (select distinct m[1] as part
-        from regexp_matches(path, '(\$(?:\."(?:[^"\\]|\\.)*"|\[[0-9*]+\])*)', 'g') m) p
-      cross join jsonb_path_query(event, (p.part || '[*]')::jsonpath, '{}', true);
+    from (
+      select distinct m[1] as part
+      from regexp_matches(path, '(\$(?:\."(?:[^"\\]|\\.)*"|\[[0-9*]+\])*)', 'g') m) p
+    cross join jsonb_path_query(event, (p.part || '[*]')::jsonpath, '{}', true);
   elsif path !~ '\.\*|keyvalue' then
+    -- The path does not scan the members of objects, so only the items of arrays count.
     select coalesce(sum(n::integer), 0) into items
-      from jsonb_path_query(event, 'strict $.** ? (@.type() == "array").size()') n;
+    from jsonb_path_query(event, 'strict $.** ? (@.type() == "array").size()') n;
   end if;
 
   return (items / work.lists) ^ work.lists > 10000000;
@@ -114,23 +128,31 @@ declare
   path text := filter::text;
 begin
   if event is null then
-    -- Each event and each list of subscriptions prints the filter.
-    return case when octet_length(path) > 16384 then
-      'its numbers have too many digits when written out, as 1e131000 has'
+    return case
+      -- The filter is printed for each event, and for each list of subscriptions.
+      when octet_length(path) > 16384 then
+        'its numbers have too many digits when written out, as 1e131000 has'
       when ({schema}.filter_work(filter)).levels > 1 then
-      'it nests recursive wildcards (`.**`), which takes too long'
+        'it nests recursive wildcards (`.**`), which takes too long'
       when ({schema}.filter_work(filter)).lists > 3 then
-      'it compares the items of more than three lists with each other, which takes too long'
+        'it compares the items of more than three lists with each other, which takes too long'
       when {schema}.filter_looks_around(filter) then
-      'its `like_regex` uses lookaround (`(?=`) or a backreference (`\1`), which takes too long'
-        end;
-  elsif (path like '%.**%.**%' or path ~ '\?\(.*\$.*\?\(.*\$.*\?\(.*\$'
+        'its `like_regex` uses lookaround (`(?=`) or a backreference (`\1`), which takes too long'
+    end;
+  elsif (
+      -- These cheap tests find the filters that need an estimate. For any event: two `.**`, or
+      -- three filter expressions that each return to the root.
+      path like '%.**%.**%' or path ~ '\?\(.*\$.*\?\(.*\$.*\?\(.*\$'
+      -- For a larger event: one such expression.
       or pg_column_size(event) > 2500 and path ~ '\?\(.*\$'
+      -- For a very large one: any operator whose right side may be a list.
       or pg_column_size(event) > 25000 and path ~ '[=<>+*/%-] [$@(]')
-    and {schema}.filter_takes_long(filter, event) then
+    and {schema}.filter_takes_long(filter, event)
+  then
     return 'filter: it would take too long, because it scans this event repeatedly';
   elsif pg_column_size(event) > 500 and path like '% like_regex %'
-    and {schema}.filter_looks_around(filter) then
+    and {schema}.filter_looks_around(filter)
+  then
     return 'filter: its `like_regex` would take too long, due to lookaround or a backreference';
   end if;
 
@@ -149,21 +171,25 @@ declare
   paths text := array_to_string(filters, ' ');
   -- A printed path quotes every name as a JSON string.
   quoted constant text := '"(?:[^"\\]|\\.)*"';
-  names text[] := array(select distinct m[1]::jsonb #>> '{}'
-    from regexp_matches(paths, quoted, 'g') m);
+  names text[] := array(
+    select distinct m[1]::jsonb #>> '{}' from regexp_matches(paths, quoted, 'g') m);
 begin
+  -- A wildcard may read any member, and a filter that does not name `data` reads none.
   if regexp_replace(paths, quoted, '', 'g') ~ '\.\*|keyvalue' then
     return data;
   elsif not 'data' = any(names) then
     return null;
   end if;
 
-  -- A stored value would be decompressed again for each name.
+  -- Makes a plain copy. A stored value would be decompressed again for each name.
   data := data #> '{}';
   if jsonb_typeof(data) <> 'object' then
     return data;
   end if;
-  return (select coalesce(jsonb_object_agg(n.name, data -> n.name), '{}') from unnest(names) n(name)
+
+  return (
+    select coalesce(jsonb_object_agg(n.name, data -> n.name), '{}')
+    from unnest(names) n(name)
     where data ? n.name);
 end
 $$;

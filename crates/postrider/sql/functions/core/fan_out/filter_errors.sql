@@ -3,8 +3,8 @@
 -- with a due time that never comes, until an operator retries or skips it. The key's earlier jobs
 -- still run.
 
--- Shows a lane as blocked once an unjudged job is its next. This is a trigger, so that it also
--- follows the claims of an older engine.
+-- Marks a lane as blocked once an unjudged job is its next. This is a trigger on `lane`, so that it
+-- also applies to the claims of an older engine.
 create or replace function {schema}.block_lane_of_unjudged() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp
   set enable_seqscan = off set enable_sort = off set jit = off as $$
@@ -30,9 +30,10 @@ begin
 end
 $$;
 
--- Ends what only order gave a meaning to, when a subscription gives that up. Its unjudged jobs are
--- discarded, as they would be from now on. A key that a failure has held is released, unless it
--- keeps its lane, where an operator can still do that.
+-- Cleans up when a subscription stops keeping order; a trigger on `subscription`. Its unjudged jobs
+-- are discarded, as they would be from now on. Blocked and parked keys are released. If the
+-- subscription still has a lane for each key, only the keys of those jobs are, because an operator
+-- can still release the others.
 create or replace function {schema}.follow_end_of_order() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare

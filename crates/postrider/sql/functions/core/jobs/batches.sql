@@ -5,7 +5,7 @@
 -- index finds a job's batch. Rows are split, but never merged.
 
 -- Returns the jobs of the batch $1. The planner inlines this function, so `tenant` costs nothing
--- unless it is used. The parameter has no name, for the reason given in `event_lookup.sql`.
+-- unless it is used. The parameter has no name, for the reason given in `base/event_lookup.sql`.
 create or replace function {schema}.members({schema}.job_batch)
   returns table (id bigint, event_seq bigint, event_occurred_at timestamptz, tenant text)
   language sql stable as $$
@@ -17,11 +17,13 @@ $$;
 create or replace function {schema}.unfinished_row_of(job_id bigint) returns bigint
   language plpgsql stable strict as $$
 begin
-  return coalesce((
-    select j.id from {schema}.job j
-    where j.batch_size is not null and j.id < job_id and j.id > greatest(job_id, 0) - 1000
-      and job_id = any((j.batch).ids)
-    order by j.id desc limit 1), job_id);
+  return coalesce(
+    (select j.id from {schema}.job j
+     where j.batch_size is not null
+       and j.id < job_id and j.id > greatest(job_id, 0) - 1000
+       and job_id = any((j.batch).ids)
+     order by j.id desc limit 1),
+    job_id);
 end
 $$;
 
@@ -29,11 +31,13 @@ $$;
 create or replace function {schema}.row_of(job_id bigint) returns bigint
   language plpgsql stable strict as $$
 begin
-  return coalesce((
-    select h.id from {schema}.job_history h
-    where h.state = 'completed' and h.batch_size is not null and h.id < job_id
-      and h.id > greatest(job_id, 0) - 1000 and job_id = any((h.batch).ids)
-    order by h.id desc limit 1), {schema}.unfinished_row_of(job_id));
+  return coalesce(
+    (select h.id from {schema}.job_history h
+     where h.state = 'completed' and h.batch_size is not null
+       and h.id < job_id and h.id > greatest(job_id, 0) - 1000
+       and job_id = any((h.batch).ids)
+     order by h.id desc limit 1),
+    {schema}.unfinished_row_of(job_id));
 end
 $$;
 
@@ -43,30 +47,42 @@ create or replace function {schema}.next_batches(
   source text, after bigint, most bigint, out ids bigint[])
   language plpgsql stable as $$
 begin
-  -- Allows for 2,000 extra jobs, because up to 1,000 jobs of these batches may have ids up to
-  -- `after`, and as many may have ids above the first job of the next batch.
-  execute format('select array(select b.id from (
-      select j.id, sum(j.batch_size) over (order by j.id) - j.batch_size as before from %s.%I j
-      where j.batch_size is not null and j.id > greatest($1, 0) - 1000 order by j.id limit $2 + 1000) b
-    where b.before < $2 + 2000)', {schema_literal}, source) into ids using after, most;
+  -- `before` counts the jobs in the earlier batches. It may exceed `most` by 2,000, because up to
+  -- 1,000 jobs of these batches may have ids up to `after`, and as many may have ids above the
+  -- first job of the next batch.
+  execute format(
+    'select array(
+       select b.id from (
+         select j.id, sum(j.batch_size) over (order by j.id) - j.batch_size as before
+         from %s.%I j
+         where j.batch_size is not null and j.id > greatest($1, 0) - 1000
+         order by j.id limit $2 + 1000) b
+       where b.before < $2 + 2000)',
+    {schema_literal}, source)
+  into ids using after, most;
 end
 $$;
 
--- Returns a label for each of the jobs `ids` of a batch, which is equal for those that are to share a
--- row. The jobs that are not `chosen` stay together, and so do the chosen ones if `size` is null.
--- Otherwise the first job, if chosen, gets a row of its own, and the other chosen jobs get rows of up
--- to `size` jobs.
+-- Plans the division of a batch. Returns a label for each of its jobs `ids`, and jobs with equal
+-- labels are to share a row:
+--
+-- - The jobs that are not `chosen` stay together, with the label null.
+-- - If `size` is null, so do the chosen ones, with the label 0.
+-- - Otherwise the batch's first job, if chosen, gets a row of its own, and the other chosen jobs
+--   get rows of up to `size` jobs.
 create or replace function {schema}.part_labels(ids bigint[], chosen bigint[], size integer)
   returns bigint[] language plpgsql immutable set plan_cache_mode = force_generic_plan as $$
 begin
   return array(
-    select case when m.id in (select unnest(chosen)) then coalesce((m.nth + size - 2) / size, 0) end
+    select case
+      when m.id in (select unnest(chosen)) then coalesce((m.nth + size - 2) / size, 0)
+    end
     from unnest(ids) with ordinality m(id, nth));
 end
 $$;
 
--- Returns the rows into which a batch is divided: one for each of the `labels` of its jobs. `lanes`
--- are those of their keys, or null.
+-- Returns the rows into which the batch `whole` is divided: one for each distinct label. `labels`
+-- and `lanes` have an entry for each job. `lanes` are the lanes of their keys, or null.
 create or replace function {schema}.divided_rows(
   whole {schema}.job_batch, lanes bigint[], labels bigint[])
   returns table (id bigint, event_seq bigint, event_occurred_at timestamptz, tenant text,
@@ -88,21 +104,26 @@ create or replace function {schema}.divided_rows(
     group by m.label) p
 $$;
 
--- Divides a locked or deleted row of `job` into its `divided_rows`, which all keep its state and
--- lease. In an ordered lane, each new row is placed by its first event. It has the owner's rights,
--- because no role may call `divided_rows`.
+-- Divides `b`, a locked or deleted row of `job`, into its `divided_rows`, which all keep its state
+-- and lease. In an ordered lane, each new row is placed by its first event. The function has the
+-- owner's rights, because no role may call `divided_rows`.
 create or replace function {schema}.divide_batch(b {schema}.job, labels bigint[])
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 begin
   with part as materialized (
     select * from {schema}.divided_rows(b.batch, b.key_lanes, labels)
-  ), shrunk as (
+  ),
+
+  -- The row itself keeps the part with its first job.
+  shrunk as (
     update {schema}.job j
-      set key_hashes = null, (batch_size, batch, key_lanes) = (
+    set key_hashes = null,
+      (batch_size, batch, key_lanes) = (
         select p.batch_size, p.batch, p.key_lanes from part p where p.id = b.id)
     where j.id = b.id
   )
+
   insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch, key_lanes,
     {kept_columns},
     due_at, lease_token, started_at, attempt, state, lane_id, place)
@@ -115,13 +136,13 @@ begin
 end
 $$;
 
--- Divides a locked or deleted row of `job` by its `part_labels`, outside a claim.
+-- Divides `b`, a locked or deleted row of `job`, as `part_labels` plans it. Claims do not use this.
 create or replace function {schema}.split_batch(b {schema}.job, chosen bigint[], size integer)
   returns void language plpgsql as $$
 begin
   perform {schema}.divide_batch(b, {schema}.part_labels((b.batch).ids, chosen, size));
 
-  -- Calls the lane again, because a claim that has not seen the new rows may think it is empty.
+  -- Wakes the lane again, because a claim that has not seen the new rows may think it is empty.
   if b.lane_id is not null then
     {call_lanes(jobs => (select b.subscription_id, b.lane_id), due_at => now())};
   end if;
@@ -135,58 +156,75 @@ create or replace function {schema}.keep_batches_whole(whole boolean) returns te
   select set_config('postrider.batches', case when whole then 'whole' else '' end, true)
 $$;
 
--- Takes unfinished jobs out of their batches, and locks them. With `tokens`, each job must be
--- leased under the token at its position. `together` keeps the jobs from one batch in one row,
--- which the transaction then changes as a whole. Unless `waits` is set, locked batches are skipped.
--- Returns the ids that were in a batch.
+-- Takes unfinished jobs out of their batches, and locks them. Returns those that were in a batch.
+--
+--   tokens    for each job, the token under which it must be leased; or null for any state
+--   together  whether the jobs from one batch stay in one row, which the transaction then changes
+--             as a whole
+--   waits     whether to wait for a batch that is locked, instead of skipping it
 create or replace function {schema}.split_off(
   ids bigint[], tokens bigint[], together boolean, waits boolean)
   returns bigint[] language plpgsql
   set enable_seqscan = off set plan_cache_mode = force_generic_plan set jit = off as $$
 declare
   seen record;
-  b {schema}.job;
+  locked {schema}.job;
   taken bigint[] := '{}';
   has_changed boolean;
 begin
   loop
     has_changed := false;
+
+    -- Finds each batch that may contain some of the jobs, and those jobs as `chosen`.
     for seen in
-      select j.id, j.batch_size, j.lease_token, array(
-          select m.id from (select unnest((j.batch).ids) as id) m
+      select j.id, j.batch_size, j.lease_token,
+        array(
+          select m.id
+          from (select unnest((j.batch).ids) as id) m
+          -- Without `tokens`, 0 stands for the token on both sides.
           where ((m.id, case when tokens is null then 0 else j.lease_token end) in (
-            select w.id, coalesce(w.token, 0)
-            from (select unnest(ids) as id, unnest(tokens) as token) w)) is true
+            select wanted.id, coalesce(wanted.token, 0)
+            from (select unnest(ids) as id, unnest(tokens) as token) wanted)) is true
         ) as chosen
       from {schema}.job j
       where j.batch_size is not null and j.id = any(array(
-        select n.id from (select min(w.id), max(w.id) from (select unnest(ids) as id) w
-          group by w.id / 1000) r
+        -- One range of the index serves all ids within the same thousand.
+        select near.id
+        from (
+          select min(wanted.id), max(wanted.id)
+          from (select unnest(ids) as id) wanted
+          group by wanted.id / 1000) span
         cross join lateral (
-          select n.id from {schema}.job n
-          where n.batch_size is not null and n.id > greatest(r.min, 0) - 1000 and n.id <= r.max
-            and (tokens is null or n.lease_token = any(tokens)) offset 0) n))
+          select near.id from {schema}.job near
+          where near.batch_size is not null
+            and near.id > greatest(span.min, 0) - 1000 and near.id <= span.max
+            and (tokens is null or near.lease_token = any(tokens))
+          offset 0) near))
       order by j.id
     loop
       continue when seen.chosen = '{}';
+
       if waits then
-        select * into b from {schema}.job j where j.id = seen.id for no key update;
+        select * into locked from {schema}.job j where j.id = seen.id for no key update;
       else
-        select * into b from {schema}.job j where j.id = seen.id for no key update skip locked;
+        select * into locked from {schema}.job j
+        where j.id = seen.id for no key update skip locked;
         continue when not found;
       end if;
 
       -- Starts over if the batch has changed, because its jobs may have moved to rows that the
       -- query above could not see.
-      has_changed := (b.batch_size, b.lease_token)
+      has_changed := (locked.batch_size, locked.lease_token)
         is distinct from (seen.batch_size, seen.lease_token);
       exit when has_changed;
-      if not together or cardinality(seen.chosen) < b.batch_size then
-        perform {schema}.split_batch(b, seen.chosen, case when not together then 1 end);
+
+      if not together or cardinality(seen.chosen) < locked.batch_size then
+        perform {schema}.split_batch(locked, seen.chosen, case when not together then 1 end);
       end if;
 
       taken := taken || seen.chosen;
     end loop;
+
     exit when not has_changed;
   end loop;
 
@@ -195,8 +233,8 @@ begin
 end
 $$;
 
--- Inserts a deleted row of `job_history` again, with a row for each of the `chosen` jobs, except for
--- the job `omitted`.
+-- Inserts `b`, a deleted batch of `job_history`, again. Each of the `chosen` jobs gets a row of its
+-- own, except that the job `omitted` gets none.
 create or replace function {schema}.restore_completed(
   b {schema}.job_history, chosen bigint[], omitted bigint)
   returns void language sql as $$
@@ -207,7 +245,8 @@ create or replace function {schema}.restore_completed(
     {kept_columns},
     b.state, b.finished_at, b.started_at, b.session_id, b.attempt, b.extra_attempts
   from {schema}.part_labels((b.batch).ids, chosen, 1) labels,
-    {schema}.divided_rows(b.batch, null, labels) p, (select (b).*) whole
+    {schema}.divided_rows(b.batch, null, labels) p,
+    (select (b).*) whole
   where p.id is distinct from omitted
 $$;
 
@@ -215,29 +254,35 @@ $$;
 create or replace function {schema}.split_off_completed(ids bigint[]) returns void
   language plpgsql security definer set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
-  b {schema}.job_history;
+  next_batch {schema}.job_history;
 begin
+  -- Keeps the trigger from splitting the rows that are deleted here.
   perform {schema}.keep_batches_whole(true);
+
   loop
-    select * into b from {schema}.job_history h
-      where h.state = 'completed' and h.batch_size is not null
-        and h.id > (select min(i) - 1000 from unnest(ids) i)
-        and h.id <= (select max(i) from unnest(ids) i)
-        and exists (select from unnest((h.batch).ids) m where (m in (select unnest(ids))) is true)
-      order by h.id limit 1;
+    select * into next_batch
+    from {schema}.job_history h
+    where h.state = 'completed' and h.batch_size is not null
+      and h.id > (select min(i) - 1000 from unnest(ids) i)
+      and h.id <= (select max(i) from unnest(ids) i)
+      and exists (select from unnest((h.batch).ids) m where (m in (select unnest(ids))) is true)
+    order by h.id limit 1;
     exit when not found;
+
+    -- If another transaction has split the batch meanwhile, the search starts again.
     delete from {schema}.job_history h
-      where h.id = b.id and h.state = 'completed' and h.batch_size = b.batch_size;
+    where h.id = next_batch.id and h.state = 'completed' and h.batch_size = next_batch.batch_size;
     continue when not found;
-    perform {schema}.restore_completed(b, ids, null);
+
+    perform {schema}.restore_completed(next_batch, ids, null);
   end loop;
 
   perform {schema}.keep_batches_whole(false);
 end
 $$;
 
--- Splits some of the batches above the id `after` that have events from a period into single jobs.
--- Returns whether there were any.
+-- Splits the batches above the id `after` that have events from a period into single jobs, up to
+-- 20,000 jobs at a time. Returns whether there were any. Retention calls it before a day expires.
 create or replace function {schema}.split_period(
   lower_bound timestamptz, upper_bound timestamptz, after bigint)
   returns boolean language plpgsql as $$
@@ -250,25 +295,5 @@ declare
 begin
   perform {schema}.split_off(ids, null, false, true);
   return ids <> '{}';
-end
-$$;
-
--- Returns the moving tenant's jobs in the next batches of the table `source`, `job` or
--- `job_history`. `last` is the last batch read, or null if none is left.
-create or replace function {schema}.tenant_batch_window(m {schema}.tenant_move, source text,
-  out last text, out ids bigint[]) language plpgsql as $$
-begin
-  execute format('with scanned as materialized (
-        select * from (
-          select t.id, t.batch, t.batch_size,
-            sum(t.batch_size) over (order by t.id) - t.batch_size as before
-          from %1$s.%2$I t where t.batch_size is not null and t.id > $1 order by t.id limit $2) t
-        where t.before < $2)
-      select (select max(id) from scanned having sum(batch_size) >= $2),
-        array(select b.id from scanned s, %1$s.members(s.batch) b
-          where %1$s.tenant_moves(b.tenant, $3, $4))',
-      {schema_literal}, source)
-    into last, ids using coalesce(m.after_key::bigint, 0), {schema}.tenant_rows_max(),
-      m.tenant, m.shard;
 end
 $$;

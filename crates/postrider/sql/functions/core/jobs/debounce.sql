@@ -1,16 +1,18 @@
--- Keeps a debounced job from overlapping the earlier jobs of its unique key. A strict engine asks
--- before it calls the handler, so no claim has to know. A debounced row of `job` has:
+-- Keeps a debounced job from overlapping its *predecessors*, the earlier jobs of its unique key. A
+-- strict engine calls `await_predecessors` before it calls the handler, so no claim has to know.
+--
+-- A debounced row of `job` has:
 --
 --   debounced_by   its `unique_by`, which finds its key in any database of a fleet
 --   debounced_at   when it got its arguments. A job waits only for those with older ones
 --   behind_job_id  the job for which it was put off
 --   is_awaited     so that the trigger `call_group` sees its end, whoever ends it
 --
--- That trigger makes the jobs behind it due. They also ask again by themselves, because it may find
--- them locked or not settled yet.
+-- That trigger calls `wake_successors`. The jobs that were put off also ask again by themselves,
+-- because the trigger may find them locked or not settled yet.
 
--- Returns the other jobs that a debounced job's key lists. All unfinished ones are among them, except
--- one that was retried after its end.
+-- Returns the other jobs that a debounced job's unique key lists. All its unfinished jobs are among
+-- them, except one that was retried after its end.
 create or replace function {schema}.jobs_of_same_key(j {schema}.job) returns bigint[]
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
@@ -24,12 +26,15 @@ begin
   end if;
 
   identity := {schema}.unique_identity(j.tenant, j.arguments, j.debounced_by, null);
+
+  -- A key is stored by the id of its kind. One that a move has copied is still stored by the name.
   hashes := array[
     {schema}.unique_hash(to_jsonb(j.subscription_id), identity),
     {schema}.unique_hash(
       (select to_jsonb(coalesce(s.former_names[1], s.name)) from {schema}.subscription s
        where s.id = j.subscription_id),
       identity)];
+
   return array(
     select i.id from {schema}.unique_key u, unnest(u.job_id || u.earlier_job_ids) i(id)
     where u.hash = any(hashes) and i.id <> j.id);
@@ -47,11 +52,13 @@ begin
   select * into own from {schema}.job j where j.id = job_id;
   others := {schema}.jobs_of_same_key(own);
 
-  -- A job that is merely scheduled is no predecessor, and one behind this in its lane could not end.
   return array(
     select j.id from {schema}.job j
-    where j.id = any(others) and (j.debounced_at is not null or j.state = 'running' or j.attempt > 0
+    where j.id = any(others)
+      -- A job that is merely scheduled, neither debounced nor begun, is no predecessor.
+      and (j.debounced_at is not null or j.state = 'running' or j.attempt > 0
         or {schema}.unique_state(j.id, j.state) <> 'pending')
+      -- One that comes later in the same lane could not end while this job waits.
       and (j.lane_id = own.lane_id and j.place > own.place) is not true
       and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id));
 end
@@ -59,9 +66,9 @@ $$;
 
 -- Returns how long to put off a running debounced job, or null if its handler may be called.
 --
--- An older job that is pending and has no steps is cancelled instead, without a cancel event. A
--- call would have replaced its arguments, had it come now. So nobody waits for its backoff, and
--- its retry cannot overwrite newer work.
+-- A predecessor that is pending and has no steps is cancelled instead, without a cancel event. If
+-- the newer job were enqueued now, it would replace that one's arguments too. So nobody waits for
+-- its backoff, and its retry cannot overwrite newer work.
 create or replace function {schema}.await_predecessors(job_id bigint, token bigint)
   returns interval language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -81,7 +88,8 @@ begin
       and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id)
     for no key update skip locked
   loop
-    update {schema}.job j set last_error = format('replaced by job %s', own.id) where j.id = replaced;
+    update {schema}.job j set last_error = format('replaced by job %s', own.id)
+    where j.id = replaced;
     perform {schema}.cancel_enqueued(replaced, 'replaced', null);
   end loop;
 
@@ -89,6 +97,7 @@ begin
   update {schema}.job j set behind_job_id = predecessor
     where j.id = job_id and j.lease_token = token and j.behind_job_id is distinct from predecessor;
 
+  -- The longer the job has waited, the less often it asks again.
   return case when predecessor is not null
     then least(greatest((now() - own.debounced_at) / 4, '1 second'), '1 minute') end;
 end
@@ -100,7 +109,8 @@ create or replace function {schema}.wake_successors(ended {schema}.job) returns 
 declare
   woken bigint[];
 begin
-  -- Under an older snapshot, the lock on a job that has changed since would fail the transaction.
+  -- Above READ COMMITTED, locking a job that has changed since the snapshot would fail the
+  -- transaction. A tenant's move deletes jobs without ending them.
   if current_setting('transaction_isolation') <> 'read committed'
       or current_setting('postrider.moving', true) = 'on' then
     return;
@@ -122,6 +132,7 @@ begin
     returning j.subscription_id, j.lane_id
   )
   {call_lanes(jobs => made_due, due_at => now())};
+
   perform pg_notify({channel}, 'enqueued') where pg_notification_queue_usage() < 0.5;
 end
 $$;

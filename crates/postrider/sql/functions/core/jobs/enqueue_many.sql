@@ -4,7 +4,111 @@
 -- invalid job goes through `enqueue` job by job, which locks the keys in order and reports the
 -- first error.
 
--- Returns whether `enqueue` would accept and insert every job of a batch. In doubt, returns false.
+-- Rejects a batch element with unknown or malformed fields.
+create or replace function {schema}.check_job(job jsonb, batch_position integer) returns void
+  language plpgsql as $$
+declare
+  -- The fields that `enqueue_element` casts from text.
+  cast_fields constant text[] :=
+    '{run_at,max_attempts,delay,unique_for,debounce,debounce_max,expires_at,expires_after}';
+  field text;
+begin
+  if jsonb_typeof(job) <> 'object' then
+    perform {schema}.refuse('PR002', 'jobs',
+      format('must be an object, not a JSON %s', jsonb_typeof(job)), null, batch_position);
+  end if;
+
+  select string_agg(k, ', ' order by k) into field
+  from jsonb_object_keys(job) k
+  where k not in (
+    'kind', 'arguments', 'run_at', 'delay', 'priority', 'max_attempts', 'tenant', 'key',
+    'unique_by', 'unique_states', 'unique_for', 'debounce', 'debounce_max', 'group', 'headers',
+    'expires_at', 'expires_after');
+  if field is not null then
+    perform {schema}.refuse('PR002', 'jobs', 'unknown field: ' || field, null, batch_position);
+  end if;
+
+  select f.key into field
+  from jsonb_each(job) f
+  where f.key <> 'arguments'
+    and jsonb_typeof(f.value) not in ('null', case f.key
+      when 'max_attempts' then 'number'
+      when 'unique_by' then 'array'
+      when 'unique_states' then 'array'
+      when 'headers' then 'object'
+      else 'string'
+    end)
+  limit 1;
+  if field is not null then
+    perform {schema}.refuse('PR002', field,
+      format('%s: must not be a JSON %s', field, jsonb_typeof(job -> field)), null, batch_position);
+  end if;
+
+  if job ?| cast_fields then
+    -- Tries the casts, because their own errors name neither the field nor the job. This block
+    -- writes nothing, so it takes no transaction id.
+    begin
+      foreach field in array cast_fields loop
+        if field in ('run_at', 'expires_at') then
+          perform (job ->> field)::timestamptz;
+        elsif field = 'max_attempts' then
+          perform (job ->> field)::integer;
+        elsif job ? field then
+          perform (job ->> field)::interval;
+        end if;
+      end loop;
+    exception when data_exception then
+      -- Keeps the cast's SQLSTATE, because callers may catch it.
+      perform {schema}.refuse(sqlstate, field,
+        format('%s: %s is not %s', field, left((job -> field)::text, 100),
+          case
+            when field like '%at' then 'a time such as "2027-01-31T06:00:00Z"'
+            when field = 'max_attempts' then 'a whole number between 1 and 1000'
+            else 'a duration such as "5 minutes"'
+          end),
+        null, batch_position);
+    end;
+  end if;
+end
+$$;
+
+-- Converts a JSON array to a text array; returns null for any other value.
+create or replace function {schema}.texts_of(list jsonb) returns text[]
+  language sql immutable as $$
+  select case when jsonb_typeof(list) = 'array'
+    then array(select jsonb_array_elements_text(list)) end
+$$;
+
+-- Enqueues a batch element with `enqueue`, and returns the same.
+create or replace function {schema}.enqueue_element(
+  job jsonb, batch_position integer, out job_id bigint, out result text) language plpgsql as $$
+begin
+  perform {schema}.check_job(job, batch_position);
+
+  select e.job_id, e.result into enqueue_element.job_id, enqueue_element.result
+  from {schema}.enqueue(
+    job ->> 'kind',
+    coalesce(job -> 'arguments', '{}'),
+    (job ->> 'run_at')::timestamptz,
+    (job ->> 'delay')::interval,
+    job ->> 'priority',
+    (job ->> 'max_attempts')::integer,
+    coalesce(job ->> 'tenant', ''),
+    job ->> 'key',
+    {schema}.texts_of(job -> 'unique_by'),
+    coalesce({schema}.texts_of(job -> 'unique_states'), '{pending}'),
+    (job ->> 'unique_for')::interval,
+    (job ->> 'debounce')::interval,
+    (job ->> 'debounce_max')::interval,
+    batch_position,
+    nullif(job -> 'headers', 'null'),
+    (job ->> 'expires_at')::timestamptz,
+    (job ->> 'expires_after')::interval) e;
+end
+$$;
+
+-- Returns whether `enqueue` would accept and insert every job of a batch, so that one statement can
+-- write them. In doubt, returns false. The conditions repeat those of `checked_due_at`.
 create or replace function {schema}.are_plain_jobs(jobs jsonb, at timestamptz) returns boolean
   language plpgsql as $$
 begin
@@ -15,39 +119,52 @@ begin
     where h.headers <> 'null' and not {schema}.is_trace_only(h.headers);
   end if;
 
+  -- Looks for a kind that is not declared, or that has a job which is not plain. Grouping by kind
+  -- lets each be looked up once. `->> 0` gives the text of a JSON string.
   return not exists (
     select from (
-      select e.job -> 'kind' as kind, coalesce(e.job -> 'arguments', '{}') as arguments,
-        nullif(e.job -> 'tenant', '""') as tenant, e.job -> 'key' as key,
-        e.job -> 'group' as group_name, case when jsonb_typeof(e.job) = 'object'
-          then e.job - '{kind,arguments,tenant,key,group,headers}'::text[] end as options
-      from jsonb_array_elements(jobs) e(job) offset 0) b
+      select e.job -> 'kind' as kind,
+        coalesce(e.job -> 'arguments', '{}') as arguments,
+        nullif(e.job -> 'tenant', '""') as tenant,
+        e.job -> 'key' as key,
+        e.job -> 'group' as group_name,
+        case
+          when jsonb_typeof(e.job) = 'object'
+            then e.job - '{kind,arguments,tenant,key,group,headers}'::text[]
+        end as options
+      from jsonb_array_elements(jobs) e(job)
+      offset 0) b
     group by b.kind
     having (
         select true from {schema}.subscription s
         where s.name = b.kind ->> 0 and jsonb_typeof(b.kind) = 'string' and s.source = 'enqueue'
           and s.deleted_at is null and not {schema}.is_own(s.name)) is null
       or count(*) > count(*) filter (
-        where {schema}.is_name_or_absent(b.tenant, 255) and {schema}.is_name_or_absent(b.key, 1024)
-        and coalesce(jsonb_typeof(b.group_name), 'null') in ('string', 'null')
-        and ({schema}.is_short(b.arguments) or (
-          select z.bytes <= s.data_bytes_max and not z.is_expanded
-          from {schema}.json_size(b.arguments) z, {schema}.setting s))
-        and (b.options = '{}' or
-          jsonb_strip_nulls(b.options - '{run_at,delay,priority,max_attempts}'::text[]) = '{}'
-          and b.options
-            - '{run_at,delay,priority,max_attempts,unique_by,unique_states,unique_for,debounce,debounce_max}'::text[] = '{}'
-          and {schema}.is_name_or_absent(b.options -> 'run_at', 100)
-          and {schema}.is_name_or_absent(b.options -> 'delay', 100)
-          and {schema}.is_name_or_absent(b.options -> 'priority', 100)
-          and coalesce(jsonb_typeof(b.options -> 'max_attempts'), 'null') in ('number', 'null')
-          and num_nonnulls(b.options ->> 'run_at', b.options ->> 'delay') < 2
-          and coalesce(b.options ->> 'priority', 'normal') in ('high', 'normal', 'low', 'bulk')
-          and coalesce((b.options ->> 'max_attempts')::integer, 1) between 1 and 1000
-          and coalesce((b.options ->> 'delay')::interval, '0') between '0' and '366 days'
-          and coalesce((b.options ->> 'run_at')::timestamptz,
-            at + (b.options ->> 'delay')::interval, at)
-            between at - interval '100 years' and at + interval '100 years')));
+        -- This is what makes a job plain.
+        where {schema}.is_name_or_absent(b.tenant, 255)
+          and {schema}.is_name_or_absent(b.key, 1024)
+          and coalesce(jsonb_typeof(b.group_name), 'null') in ('string', 'null')
+          and ({schema}.is_short(b.arguments) or (
+            select size.bytes <= s.data_bytes_max and not size.is_expanded
+            from {schema}.json_size(b.arguments) size, {schema}.setting s))
+          and (b.options = '{}' or
+            -- Only four options have a value, and only those of unique jobs may be there as null.
+            jsonb_strip_nulls(b.options - '{run_at,delay,priority,max_attempts}'::text[]) = '{}'
+            and b.options - '{run_at,delay,priority,max_attempts,'
+              'unique_by,unique_states,unique_for,debounce,debounce_max}'::text[] = '{}'
+            -- The four have the right JSON types.
+            and {schema}.is_name_or_absent(b.options -> 'run_at', 100)
+            and {schema}.is_name_or_absent(b.options -> 'delay', 100)
+            and {schema}.is_name_or_absent(b.options -> 'priority', 100)
+            and coalesce(jsonb_typeof(b.options -> 'max_attempts'), 'null') in ('number', 'null')
+            -- Their values are in range.
+            and num_nonnulls(b.options ->> 'run_at', b.options ->> 'delay') < 2
+            and coalesce(b.options ->> 'priority', 'normal') in ('high', 'normal', 'low', 'bulk')
+            and coalesce((b.options ->> 'max_attempts')::integer, 1) between 1 and 1000
+            and coalesce((b.options ->> 'delay')::interval, '0') between '0' and '366 days'
+            and coalesce(
+                (b.options ->> 'run_at')::timestamptz, at + (b.options ->> 'delay')::interval, at)
+              between at - interval '100 years' and at + interval '100 years')));
 exception when data_exception or sqlstate 'PR002' then
   return false;
 end
@@ -65,11 +182,12 @@ declare
   at timestamptz := clock_timestamp();
   ids bigint[];
   results text[];
+  -- The unique jobs that existed before.
   found_ids bigint[];
   has_groups boolean := jobs @? '$[*].group';
   is_due boolean;
-  kind_missing integer;
-  usual {schema}.subscription;
+  missing_kind_place integer;
+  usual_kind {schema}.subscription;
 begin
   if jsonb_typeof(jobs) is distinct from 'array' then
     perform {schema}.refuse('PR002', 'jobs', 'jobs: must be an array of objects');
@@ -79,20 +197,23 @@ begin
       format('jobs: %s in one batch; the limit is 10000', jsonb_array_length(jobs)));
   end if;
 
+  -- Enqueues the jobs one by one if there is only one, or if any is not plain.
   if jsonb_array_length(jobs) < 2 or not {schema}.are_plain_jobs(jobs, at) then
-    -- Groups before unique keys, as in a transaction that has added to the group before.
+    -- Locks groups before unique keys, as does a transaction that has added to the group before.
     if has_groups then
-      perform {schema}.hold_group(g.tenant, g.name) from (
+      perform {schema}.hold_group(g.tenant, g.name)
+      from (
         select distinct coalesce(job ->> 'tenant', ''), job ->> 'group'
         from jsonb_array_elements(jobs) job
-        where job ->> 'group' is not null order by 1, 2) g(tenant, name);
+        where job ->> 'group' is not null
+        order by 1, 2) g(tenant, name);
     end if;
 
     select array_agg(e.job_id), array_agg(e.result),
       array_agg(e.job_id) filter (where e.result <> 'inserted')
-      into ids, results, found_ids
-      from jsonb_array_elements(jobs) with ordinality b(job, place)
-      cross join lateral {schema}.enqueue_element(b.job, -b.place::integer) e;
+    into ids, results, found_ids
+    from jsonb_array_elements(jobs) with ordinality b(job, place)
+    cross join lateral {schema}.enqueue_element(b.job, -b.place::integer) e;
 
     if has_groups then
       perform {schema}.join_groups(jobs, ids, coalesce(found_ids, '{}'));
@@ -104,7 +225,7 @@ begin
   end if;
 
   -- Most batches have one kind, which is then looked up once.
-  select * into usual from {schema}.subscription s
+  select * into usual_kind from {schema}.subscription s
     where s.name = jobs -> 0 ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null;
 
   with batch as materialized (
@@ -117,16 +238,18 @@ begin
       coalesce(e.job -> 'arguments', '{}') as arguments,
       s.lane_on_failure is not null as is_ordered,
       nullif(nullif(e.job -> 'headers', 'null'), '{}') as headers,
-      {schema}.lane_of(s.id, s.lane_by, coalesce(e.job ->> 'tenant', ''), e.job ->> 'key',
-        false) as lane_id
+      {schema}.lane_of(
+        s.id, s.lane_by, coalesce(e.job ->> 'tenant', ''), e.job ->> 'key', false) as lane_id
     from jsonb_array_elements(jobs) with ordinality e(job, place)
+    -- The limit skips the lookup for a job of the usual kind.
     left join lateral (
-      select usual.* where usual.name = e.job ->> 'kind'
+      select usual_kind.* where usual_kind.name = e.job ->> 'kind'
       union all
       select * from {schema}.subscription s
-      where s.name = e.job ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null limit 1) s
-        on true
+      where s.name = e.job ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null
+      limit 1) s on true
   ),
+
   {add_jobs(
     source => batch b where b.subscription_id is not null,
     id => b.id,
@@ -143,18 +266,21 @@ begin
     extra_attempts => b.extra_attempts,
     lane_id => b.lane_id,
     place => case when b.is_ordered then b.id end)}
+
   select array_agg(b.id), bool_or(b.due_at <= at),
     min(b.place) filter (where b.subscription_id is null)
-    into ids, is_due, kind_missing from batch b;
+  into ids, is_due, missing_kind_place
+  from batch b;
 
-  -- The kind was deleted after the check.
-  if kind_missing is not null then
-    perform {schema}.refuse_kind(jobs -> (kind_missing - 1) ->> 'kind', -kind_missing);
+  -- A kind was deleted after the check.
+  if missing_kind_place is not null then
+    perform {schema}.refuse_kind(jobs -> (missing_kind_place - 1) ->> 'kind', -missing_kind_place);
   end if;
 
   if has_groups then
     perform {schema}.join_groups(jobs, ids, '{}');
   end if;
+
   if is_due and current_setting('postrider.wake', true) is distinct from 'off' then
     perform {schema}.wake_relay('enqueued');
   end if;

@@ -1,10 +1,9 @@
 -- Discards the jobs that have not started by their deadline, `job.start_by`.
 --
--- Engines look for them whether or not they handle their kind. A claim that comes first gives such
--- a job back unstarted, so no claim needs a further condition. The deadline is cleared when a run
--- of the job ends, because a snooze takes `attempt` back to zero.
-
-drop function if exists {schema}.set_expiry(bigint, jsonb), {schema}.check_expiry(jsonb, integer);
+-- Engines look for such jobs whether or not they handle their kind. An engine that claims one first
+-- gives it back unstarted, so claims need no further condition. The deadline is cleared when a run
+-- of the job ends: `attempt` cannot show that it has started, because a snooze takes that back to
+-- zero.
 
 -- Sets the deadline of a job that `enqueue` has inserted or replaced: a time, or a span from when
 -- the job is due.
@@ -12,10 +11,12 @@ create or replace function {schema}.set_expiry(job_id bigint, deadline timestamp
   returns void language plpgsql set enable_seqscan = off set jit = off as $$
 begin
   update {schema}.job j
-    set start_by = coalesce(deadline, span + case
-      when j.due_at > {schema}.tenant_horizon() then j.due_at - {schema}.tenant_delay()
-      else greatest(j.due_at, j.created_at) end)
-    where j.id = job_id;
+  set start_by = coalesce(deadline, span + case
+    -- A tenant's move holds a job by postponing it.
+    when j.due_at > {schema}.tenant_horizon() then j.due_at - {schema}.tenant_delay()
+    else greatest(j.due_at, j.created_at)
+  end)
+  where j.id = job_id;
 end
 $$;
 
@@ -41,8 +42,8 @@ begin
 end
 $$;
 
--- The earliest deadline that `expire_jobs` would act on, or null. As a function it keeps to the
--- index in a session with other planner settings, such as one behind a pooler.
+-- Returns the earliest deadline that `expire_jobs` would act on, or null. It is a function so that
+-- it uses the index even in a session with other planner settings, such as one behind a pooler.
 create or replace function {schema}.next_expiry() returns timestamptz
   language plpgsql stable security definer set search_path = pg_catalog, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
@@ -55,8 +56,9 @@ begin
 end
 $$;
 
--- Discards up to `jobs_max` jobs whose deadline is over `at` that time. Returns how many it has
--- looked at. Jobs that a transaction has locked or a move holds are left for later.
+-- Discards up to `jobs_max` jobs whose deadline has passed at the time `at`. Returns how many it
+-- has looked at. Jobs that a transaction has locked, and held jobs of a moving tenant, are left for
+-- later.
 create or replace function {schema}.expire_jobs(at timestamptz, jobs_max integer) returns integer
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -70,24 +72,30 @@ begin
     return 0;
   end if;
 
-  -- A rescue leaves the deadline of a job that has started, and so did version 0.2.0. The
-  -- attempts of a debounced job may only have waited for its predecessor.
-  update {schema}.job j set start_by = null
-    where j.id = any(overdue) and (j.attempt > 0
-      or {schema}.unique_state(j.id, j.state) <> 'pending'
-      or j.debounced_at is null
-        and (select true from {schema}.job_attempt a where a.job_id = j.id limit 1));
+  -- Spares the jobs that have started, and still have a deadline because a rescue or version 0.2.0
+  -- has left it. An attempt or a step shows the start. So does a stored attempt, except that a
+  -- debounced job may only have waited for its predecessor.
+  update {schema}.job j
+  set start_by = null
+  where j.id = any(overdue) and (
+    j.attempt > 0
+    or {schema}.unique_state(j.id, j.state) <> 'pending'
+    or j.debounced_at is null
+      and (select true from {schema}.job_attempt a where a.job_id = j.id limit 1));
 
   with gone as (
     delete from {schema}.job j where j.id = any(overdue) and (j.start_by is not null) is true
     returning j.*
   ),
+
   {end_pending_jobs(
     jobs => gone,
     state => 'discarded',
     at => at,
     reason => 'expired',
     error => 'expired before it started')}
+
+  -- The CTEs do the work, but PL/pgSQL needs a result and a target for it.
   select overdue into overdue;
 
   return cardinality(overdue);

@@ -2,11 +2,12 @@
 --
 -- The part `kept_columns` takes them along when a job ends or is retried.
 
--- Returns the key of a job, or null for one that a fan-out created, whose event identifies it.
+-- Returns the idempotency key of a job, or null for one that a fan-out created, whose event
+-- identifies it.
 --
--- A job that is enqueued gets a random key. A replay, and a job that an older program created,
--- store none, and their time and id stand in. Whatever changes one of these must store the key
--- first. The planner inlines this function.
+-- An enqueued job has a random key, which is `stored`. A job of a replay, and one that an older
+-- program created, has none, so its key is a hash of its time and id. Whatever changes one of these
+-- must store the key first. The planner inlines this function.
 create or replace function {schema}.job_idempotency_key(
   stored uuid, origin {schema}.job_origin, id bigint, created_at timestamptz)
   returns uuid language sql stable as $$

@@ -1,14 +1,16 @@
 -- Which jobs a claim of a batched subscription with order starts in one lane. `key_lanes.sql` has
 -- the terms and rules, and `key_claims.sql` the claim.
 --
--- A *run* is several consecutive jobs of a key that one consumer has taken. Without `takes_runs`, a
--- claim takes one job of each key.
+-- A *series* is several consecutive jobs of a key that one consumer takes together. The parameter
+-- `takes_runs` says whether a claim may take series. Otherwise it takes one job of each key.
 --
--- The cursors must follow their index and stop early, also if the table was analyzed while it was
+-- A key is named by the id of its key's lane. A claim wants up to `most` jobs, and accepts
+-- `surplus` more if it can then take its first row whole.
+--
+-- The cursors must scan their index and stop early, also if the table was analyzed while it was
 -- empty. Their functions therefore turn sorting off.
 
--- Returns the key's lane and the start of each job that runs in a shared lane, given that lane's
--- list of them.
+-- Returns the key and the start of each job that runs in a shared lane, given `lane.running`.
 create or replace function {schema}.running_keys_of(running bigint[])
   returns table (key_lane bigint, started_at timestamptz) language sql stable as $$
   select unnest({key_lanes(row => j)}), j.started_at
@@ -16,12 +18,18 @@ create or replace function {schema}.running_keys_of(running bigint[])
   where j.id = any(running) and j.state = 'running'
 $$;
 
--- Locks and reads the head of a shared lane: its first pending rows, with at least `jobs_min` jobs
--- if it has as many. With `stops_short`, it ends before a row that would exceed that number.
+-- Locks and reads the *head* of a shared lane: its first pending rows, with at least `jobs_min`
+-- jobs if it has as many. With `stops_short`, the head ends before a row that would exceed that
+-- number. A row that somebody else has locked is left out. Returns:
 --
--- The first four arrays have an entry for each job. `locked_keys` are in a row that somebody else
--- has locked, which is left out, and `failed_keys` in one that has failed or must wait.
--- `next_place` is that of the row after the head, and lies above the first of its jobs.
+--   row_ids, ids, seqs, keys  for each job: its row, its id, its event and its key
+--   locked_keys               the keys in the rows that are left out
+--   failed_keys               the keys in the rows that have failed or are not due
+--   whole_rows                each row once
+--   first_size                the number of jobs in the first row
+--   last_seq                  the highest of `seqs`
+--   next_place                the place of the row after the head, or null if there is none. It
+--                             lies above the head's first job
 create or replace function {schema}.lock_head(
   lane bigint, jobs_min integer, stops_short boolean, at timestamptz,
   out row_ids bigint[], out ids bigint[], out seqs bigint[], out keys bigint[],
@@ -36,49 +44,61 @@ declare
     from {schema}.job j
     where j.lane_id = lane and j.place >= (select {schema}.lane_floor(lane)) and j.state = 'pending'
     order by j.place, j.id;
+
   jobs integer := 0;
   first_seq bigint;
   row_keys bigint[];
 begin
-  for r in pending loop
-    if r.place > first_seq and (jobs >= jobs_min or stops_short and jobs + r.size > jobs_min) then
-      next_place := r.place;
+  for head_row in pending loop
+    -- The head ends only at a row that is placed after its first job, which could not start
+    -- otherwise.
+    if head_row.place > first_seq
+      and (jobs >= jobs_min or stops_short and jobs + head_row.size > jobs_min)
+    then
+      next_place := head_row.place;
       return;
     end if;
-    jobs := jobs + r.size;
-    first_seq := least(first_seq, r.event_seq);
-    row_keys := {key_lanes(row => r)};
+
+    jobs := jobs + head_row.size;
+    first_seq := least(first_seq, head_row.event_seq);
+    row_keys := {key_lanes(row => head_row)};
 
     -- A row that has changed since the cursor's snapshot has another address.
-    perform from {schema}.job j where j.ctid = r.address for no key update skip locked;
+    perform from {schema}.job j where j.ctid = head_row.address for no key update skip locked;
     if not found then
       locked_keys := locked_keys || row_keys;
       continue;
     end if;
 
-    whole_rows := whole_rows || r.id;
-    first_size := coalesce(first_size, r.size);
-    row_ids := row_ids || array_fill(r.id, array[r.size]);
-    ids := ids || coalesce((r.batch).ids, array[r.id]);
-    seqs := seqs || coalesce((r.batch).seqs, array[r.event_seq]);
+    whole_rows := whole_rows || head_row.id;
+    first_size := coalesce(first_size, head_row.size);
+    row_ids := row_ids || array_fill(head_row.id, array[head_row.size]);
+    ids := ids || coalesce((head_row.batch).ids, array[head_row.id]);
+    seqs := seqs || coalesce((head_row.batch).seqs, array[head_row.event_seq]);
     keys := keys || row_keys;
     last_seq := greatest(last_seq, seqs[cardinality(seqs)]);
-    if r.has_failed then
+    if head_row.has_failed then
       failed_keys := failed_keys || row_keys;
     end if;
   end loop;
 end
 $$;
 
--- Judges the keys at the head of a shared lane from which several consumers claim. Returns those
--- that are running, those that are slow or flood the lane, and whether any key has several jobs. A
--- stream's owner judges its keys itself, in `src/engine/consume/stream/policy.rs`.
+-- Judges the `keys` of the jobs at the head of a shared lane from which several consumers claim.
+-- `has_backlog` says whether there are rows beyond the head. Returns:
+--
+--   busy      the keys that also have a running job
+--   clogging  the keys to set apart, because they are slow or flood the lane
+--   has_runs  whether any key has several jobs at the head
+--
+-- A stream's owner judges its keys itself, in `src/engine/consume/stream/policy.rs`.
 create or replace function {schema}.judge_keys(
   keys bigint[], running_keys bigint[], running_since timestamptz[], has_backlog boolean,
   takes_runs boolean, at timestamptz,
   out busy bigint[], out clogging bigint[], out has_runs boolean)
   language plpgsql stable set plan_cache_mode = force_generic_plan as $$
 begin
+  -- The keys that have a job at the head, and another one there or running.
   with counted as materialized (
     select k.key, count(*) filter (where k.since is null) as jobs, min(k.since) as runs_since
     from (
@@ -88,14 +108,16 @@ begin
     group by k.key
     having count(*) > 1 and bool_or(k.since is null)
   )
+
   select array_agg(c.key) filter (where c.runs_since is not null),
     array_agg(c.key) filter (where
-      -- The more keys wait for running jobs, the more likely the consumer is slow as a whole, and
-      -- the more it would cost to set them all apart.
+      -- A key is slow if its job has been running for 100 ms, plus 10 ms for each busy key. The
+      -- more keys are busy, the more likely the consumer is slow as a whole, and the more it would
+      -- cost to set them all apart.
       c.runs_since < at - interval '100 milliseconds'
         - (select count(runs_since) from counted) * interval '10 milliseconds'
-      -- A flood has more jobs here than can soon start: 16 that start singly, or a quarter of the
-      -- head beside a run that is under way.
+      -- A key floods the lane if it has more jobs here than can soon start: 16 that start singly,
+      -- or a quarter of the head beside a series that is under way.
       or has_backlog and c.jobs >= 16
         and (not takes_runs or c.runs_since is not null and c.jobs * 4 >= cardinality(keys))),
     bool_or(c.jobs > 1) is true
@@ -104,10 +126,13 @@ begin
 end
 $$;
 
--- Chooses jobs at the head of a locked shared lane, gives them rows of their own, and sets keys
--- apart. Returns those rows and their jobs, whether the lane has more to do at once, and whether
--- any job is left in it. `keys_away` is null unless the claim is for the owner of a stream, which
--- lists the keys to set apart there.
+-- Chooses the jobs to start at the head of a locked shared lane, gives them rows of their own, and
+-- sets keys apart. `keys_away` is null unless the claim is for the owner of a stream, which lists
+-- there the keys to set apart. Returns:
+--
+--   row_ids, job_ids  the rows to start, and their jobs
+--   has_more          whether the lane has more to do at once
+--   has_rest          whether any job is left in it
 create or replace function {schema}.choose_by_key(
   subscription integer, running bigint[], most integer, surplus integer, takes_runs boolean,
   keys_away bigint[], at timestamptz,
@@ -115,33 +140,40 @@ create or replace function {schema}.choose_by_key(
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   is_owner constant boolean := keys_away is not null;
-  -- A job's fate is to start, to stay if it is null, or else to move to the lane with that id.
-  starts constant bigint := {schema}.shared_lane(subscription);
+  -- Each job gets a *fate*: null to stay, the id of its key's lane to move there, or this value to
+  -- start. The shared lane's id serves, because no job moves there.
+  to_start constant bigint := {schema}.shared_lane(subscription);
 
   running_keys bigint[];
   running_since timestamptz[];
   head record;
   room integer;
+
+  -- The keys whose jobs must stay, and those whose jobs move to their key's lane.
   busy bigint[];
   leaving bigint[] := keys_away;
-  has_runs boolean := false;
+  has_series boolean := false;
 
-  r record;
+  head_row record;
   moving_rows bigint[] := '{}';
   moving_to bigint[] := '{}';
 begin
-  -- The running jobs come first, so that none can return to pending unseen.
+  -- The running jobs are read first, so that none can return to pending unseen.
   if not is_owner then
     select array_agg(k.key_lane), array_agg(k.started_at) into running_keys, running_since
     from {schema}.running_keys_of(running) k;
   end if;
+
+  -- Other claims read at least 100 jobs, so that they can judge the keys. An owner judges none
+  -- here.
   head := {schema}.lock_head(
     {schema}.shared_lane(subscription), case when is_owner then most else greatest(most, 100) end,
     is_owner, at);
   room := least(most + surplus, greatest(most, head.first_size));
 
   if not is_owner then
-    select * into busy, leaving, has_runs from {schema}.judge_keys(
+    select * into busy, leaving, has_series
+    from {schema}.judge_keys(
       head.keys, running_keys, running_since, head.next_place is not null, takes_runs, at);
   end if;
   busy := busy || head.locked_keys;
@@ -149,9 +181,16 @@ begin
     || {schema}.keys_apart(subscription, head.keys, not is_owner, at);
 
   has_rest := head.next_place is not null or head.locked_keys is not null;
+
+  -- The short way: the whole head starts as it is, if no key is busy or leaving, all jobs fit, and
+  -- none has to wait for a row beyond the head.
   if head.ids is null
-      or busy is null and leaving = '{}' and (takes_runs or not has_runs)
-        and cardinality(head.ids) <= room and (head.next_place <= head.last_seq) is not true then
+    or busy is null
+      and leaving = '{}'
+      and (takes_runs or not has_series)
+      and cardinality(head.ids) <= room
+      and (head.next_place <= head.last_seq) is not true
+  then
     row_ids := coalesce(head.whole_rows, '{}');
     job_ids := coalesce(head.ids, '{}');
     has_more := head.next_place is not null and job_ids <> '{}';
@@ -161,31 +200,38 @@ begin
   row_ids := '{}';
   job_ids := '{}';
   has_more := false;
-  for r in
+
+  -- Decides the fate of each job, and then treats the head row by row.
+  for head_row in
+    -- The fates if there were room for all. A job stays if its key is busy, or if a row beyond the
+    -- head may have an earlier job of its key.
     with wished as (
       select j.row_id, j.id, j.seq,
         case
           when j.key in (select unnest(leaving)) then j.key
           when j.key in (select unnest(busy)) or j.seq >= head.next_place then null
-          when takes_runs or j.nth = 1 then starts
+          when takes_runs or j.nth = 1 then to_start
         end as fate
       from (
+        -- Only one branch gives rows. Series need no numbering within each key, which costs a sort.
         select j.*, row_number() over (partition by j.key order by j.seq, j.id) as nth
         from (
           select unnest(head.row_ids) as row_id, unnest(head.ids) as id, unnest(head.seqs) as seq,
             unnest(head.keys) as key) j
         where not takes_runs
+
         union all
+
         select unnest(head.row_ids), unnest(head.ids), unnest(head.seqs), unnest(head.keys), null
         where takes_runs) j
     ),
 
     -- The oldest jobs start, as far as there is room.
     decided as (
-      select w.row_id, w.id, w.fate = starts as could_start,
+      select w.row_id, w.id, w.fate = to_start as could_start,
         case
-          when w.fate <> starts
-            or count(*) filter (where w.fate = starts) over (order by w.seq, w.id) <= room
+          when w.fate <> to_start
+            or count(*) filter (where w.fate = to_start) over (order by w.seq, w.id) <= room
             then w.fate
         end as fate
       from wished w
@@ -194,37 +240,47 @@ begin
 
     -- Jobs with the same label share a row afterwards. Those that are to start singly in their
     -- key's lane get a row each at once.
-    select d.row_id, array_agg(d.id) as ids, array_agg(d.fate) as fates,
-      array_agg(l.label) as labels, min(l.label) <> max(l.label) as is_divided,
-      array_agg(d.id) filter (where d.fate = starts) as started,
-      bool_or(d.fate <> starts) is true as has_moving,
+    select d.row_id,
+      array_agg(d.id) as ids,
+      array_agg(d.fate) as fates,
+      array_agg(l.label) as labels,
+      min(l.label) <> max(l.label) as is_divided,
+      array_agg(d.id) filter (where d.fate = to_start) as started,
+      bool_or(d.fate <> to_start) is true as has_moving,
       bool_or(d.fate is null) as has_staying,
       bool_or(d.fate is null and d.could_start) is true as lacked_room
     from decided d
     cross join lateral (
-      select case when d.fate <> starts and not takes_runs then d.id else coalesce(d.fate, 0) end
-        as label) l
+      select case
+        when d.fate <> to_start and not takes_runs then d.id
+        else coalesce(d.fate, 0)
+      end as label) l
     group by d.row_id
   loop
-    if r.is_divided then
-      perform {schema}.divide_batch(j, r.labels) from {schema}.job j where j.id = r.row_id;
+    if head_row.is_divided then
+      perform {schema}.divide_batch(j, head_row.labels)
+      from {schema}.job j where j.id = head_row.row_id;
     end if;
 
-    if r.started is not null then
-      row_ids := row_ids || r.started[1];
-      job_ids := job_ids || r.started;
+    -- Each part of a divided row has the id of its first job.
+    if head_row.started is not null then
+      row_ids := row_ids || head_row.started[1];
+      job_ids := job_ids || head_row.started;
     end if;
-    if r.has_moving then
-      select moving_rows || array_agg(p.row_id), moving_to || array_agg(p.fate)
-        into moving_rows, moving_to
+
+    if head_row.has_moving then
+      select moving_rows || array_agg(part.row_id), moving_to || array_agg(part.fate)
+      into moving_rows, moving_to
       from (
-        select min(m.id) as row_id, m.fate from unnest(r.ids, r.fates, r.labels) m(id, fate, label)
-        where m.fate <> starts group by m.fate, m.label) p;
+        select min(m.id) as row_id, m.fate
+        from unnest(head_row.ids, head_row.fates, head_row.labels) m(id, fate, label)
+        where m.fate <> to_start
+        group by m.fate, m.label) part;
     end if;
 
-    has_more := has_more or r.lacked_room or r.has_moving
-      or head.next_place is not null and r.started is not null;
-    has_rest := has_rest or r.has_staying;
+    has_more := has_more or head_row.lacked_room or head_row.has_moving
+      or head.next_place is not null and head_row.started is not null;
+    has_rest := has_rest or head_row.has_staying;
   end loop;
 
   if moving_rows <> '{}' then
@@ -234,12 +290,14 @@ end
 $$;
 
 -- Takes the first jobs of a key's locked lane, all with a seq below `before_seq`, and gives them
--- rows of their own. Returns those rows and their jobs, and when the next job is due. The owner of
--- a stream may go on behind the jobs that it is running.
+-- rows of their own. Returns those rows and their jobs, when the next job is due, and whether any
+-- of the jobs has failed before. The owner of a stream may continue after the jobs that it is
+-- running.
 --
--- A job that has failed starts alone, which shows whose fault a further failure is. Only a sink
--- repeats together what a crash has interrupted, because no event crashes it. Neither starts behind
--- a running job: a rescue would blame it as the first of its lease.
+-- A job that has failed starts alone, which shows whose fault a further failure is. The exception
+-- is a sink, which repeats together the jobs that a crash has interrupted, because no event crashes
+-- it. In neither case do they start after a running job: a rescue would blame the first job of
+-- their lease.
 create or replace function {schema}.first_jobs(
   lane bigint, before_seq bigint, most integer, surplus integer, takes_runs boolean,
   is_sink boolean, is_owner boolean, at timestamptz,
@@ -255,48 +313,58 @@ declare
     from {schema}.job j
     where j.lane_id = lane and j.place is not null
     order by j.place, j.id;
-  b {schema}.job;
+
+  locked {schema}.job;
   room integer := case when takes_runs then most else least(most, 1) end;
   is_behind_running boolean := false;
-  fitting integer;
+  jobs_taken integer;
 begin
   row_ids := '{}';
   job_ids := '{}';
   has_failed := false;
 
-  for r in waiting loop
-    if is_owner and r.state = 'running' and not r.has_failed then
+  for candidate in waiting loop
+    if is_owner and candidate.state = 'running' and not candidate.has_failed then
       is_behind_running := true;
       continue;
     end if;
 
-    next_due_at := r.due_at;
-    exit when room = 0 or r.state <> 'pending' or r.due_at > at or r.event_seq >= before_seq
-      or r.is_alone and row_ids <> '{}' or r.has_failed and is_behind_running;
+    next_due_at := candidate.due_at;
+    exit when room = 0
+      or candidate.state <> 'pending'
+      or candidate.due_at > at
+      or candidate.event_seq >= before_seq
+      or candidate.is_alone and row_ids <> '{}'
+      or candidate.has_failed and is_behind_running;
 
-    select * into b from {schema}.job j where j.ctid = r.address for no key update skip locked;
+    select * into locked from {schema}.job j
+    where j.ctid = candidate.address for no key update skip locked;
     exit when not found;
+
     if takes_runs and row_ids = '{}' then
-      room := least(most + surplus, greatest(most, b.batch_size));
+      room := least(most + surplus, greatest(most, locked.batch_size));
     end if;
-    row_ids := row_ids || b.id;
-    has_failed := has_failed or r.has_failed;
 
-    -- A batch ends before a job that another row may have to precede.
-    fitting := greatest(1, least(room, coalesce(b.batch_size, 1),
-      width_bucket(least(before_seq, r.next_place) - 1, (b.batch).seqs)));
-    job_ids := job_ids || coalesce((b.batch).ids[1 : fitting], array[b.id]);
+    row_ids := row_ids || locked.id;
+    has_failed := has_failed or candidate.has_failed;
 
-    if fitting < b.batch_size then
+    -- Of a batch, only the jobs are taken that no other row may have to precede. `width_bucket`
+    -- counts the seqs up to a value.
+    jobs_taken := greatest(1, least(room, coalesce(locked.batch_size, 1),
+      width_bucket(least(before_seq, candidate.next_place) - 1, (locked.batch).seqs)));
+    job_ids := job_ids || coalesce((locked.batch).ids[1 : jobs_taken], array[locked.id]);
+
+    if jobs_taken < locked.batch_size then
       -- Jobs that start singly all get a row now, so that no claim rewrites the rest again.
-      perform {schema}.divide_batch(b, case
-        when takes_runs then array_fill(1::bigint, array[fitting])
-        else (b.batch).ids end);
+      perform {schema}.divide_batch(locked, case
+        when takes_runs then array_fill(1::bigint, array[jobs_taken])
+        else (locked.batch).ids
+      end);
       return;
     end if;
 
     next_due_at := null;
-    room := case when r.is_alone then 0 else room - fitting end;
+    room := case when candidate.is_alone then 0 else room - jobs_taken end;
   end loop;
 end
 $$;

@@ -1,18 +1,21 @@
 -- The claim of a batched subscription with order. `key_lanes.sql` has its terms and rules, and
 -- `key_choice.sql` decides what starts in each lane.
 
--- Returns whether this transaction may start jobs of a subscription. Claims take turns, because the
--- lock of one lane would not keep a key from starting in its other lane.
+-- Tries to take the lock under which this transaction may start jobs of a subscription, and returns
+-- whether it has it. Claims take turns, because the lock of one lane would not keep a key from
+-- starting in its other lane.
 create or replace function {schema}.lock_claims(subscription integer) returns boolean
   language sql as $$
   select pg_try_advisory_xact_lock(hashtextextended({schema_literal} || '.claims', subscription))
 $$;
 
--- Claims up to `most` jobs, or `surplus` more, in the lanes whose turn has come since a time.
--- Returns their lease, and when the next claim may find more.
+-- Claims up to `most` jobs, or `surplus` more, in the lanes whose turn has come between `since` and
+-- `at`. Returns their lease, and when the next claim may find more. `key_choice.sql` explains
+-- `takes_runs` and `surplus`.
 --
--- The owner of a stream passes the latest lease that it has received, and the lanes of the keys of
--- which it wants no jobs now. Both are null for any other claim.
+-- The owner of a stream passes `last_token`, the latest lease that it has received, and
+-- `keys_away`, the lanes of the keys of which it wants no jobs now. Both are null for any other
+-- claim.
 create or replace function {schema}.claim_by_key(
   session uuid, subscription integer, most integer, surplus integer, takes_runs boolean,
   is_sink boolean, since timestamptz, at timestamptz,
@@ -31,43 +34,54 @@ declare
   shared_lane constant bigint := {schema}.shared_lane(subscription);
   is_owner constant boolean := last_token is not null;
 
-  -- What the lanes of keys must wait for in the shared lane.
+  -- What the lanes of keys must wait for in the shared lane: its running keys with their starts,
+  -- and its first pending place. They are read once, if such a lane has its turn.
   has_read_shared boolean := false;
   shared_keys bigint[];
   shared_starts timestamptz[];
   shared_place bigint;
 
+  -- For the lane that has its turn.
   busy_since timestamptz;
   must_wait boolean;
   chosen record;
   due_at timestamptz;
   served_at timestamptz;
+  -- How many lanes have had a due job that could not start.
   kept_back integer := 0;
   room integer;
 
+  -- The rows and jobs to start, and their lanes.
   row_ids bigint[] := '{}';
   job_ids bigint[] := '{}';
   lane_ids bigint[] := '{}';
+
   empty_lanes bigint[] := '{}';
   -- The lanes that keep their turn while jobs run there.
   open_lanes bigint[] := array[shared_lane];
 
-  -- For each of the other lanes that had their turn: its next state, and its slice of `listed_ids`.
+  -- The next state of each lane that had its turn and is not empty. The jobs to add to its
+  -- `running` are a slice of `listed_ids`, because an array cannot have arrays of different
+  -- lengths.
   listed_ids bigint[] := '{}';
   served_lanes bigint[] := '{}';
   due_ats timestamptz[] := '{}';
   served_ats timestamptz[] := '{}';
   slice_ends integer[] := '{0}';
 begin
+  -- Comes back soon if another claim is under way, and later if a stream's rules forbid this one.
   if not {schema}.lock_claims(subscription) then
     next_turn_at := at + interval '5 milliseconds';
     return;
-  elsif (case when is_owner then not {schema}.may_lease_stream(session, subscription, last_token)
-      else {schema}.is_left_to_owner(subscription) end) then
+  elsif (case
+    when is_owner then not {schema}.may_lease_stream(session, subscription, last_token)
+    else {schema}.is_left_to_owner(subscription)
+  end) then
     next_turn_at := at + interval '1 second';
     return;
   end if;
 
+  -- Chooses the jobs, lane by lane.
   for lane in turns loop
     room := most - cardinality(job_ids);
     served_at := at;
@@ -96,21 +110,26 @@ begin
         has_read_shared := true;
       end if;
 
+      -- A key waits while it has a running job in either lane. For an owner it waits only on
+      -- request.
       busy_since := shared_starts[array_position(shared_keys, lane.id)];
-      must_wait := case when is_owner then lane.id = any(keys_away)
-        else busy_since is not null or lane.running <> '{}' end;
+      must_wait := case
+        when is_owner then lane.id = any(keys_away)
+        else busy_since is not null or lane.running <> '{}'
+      end;
+
       select * into chosen from {schema}.first_jobs(
         lane.id, shared_place, case when must_wait then 0 else room end, surplus, takes_runs,
         is_sink, is_owner, at);
       due_at := chosen.next_due_at;
 
-      -- An owner gets the next part of a long run while it sends the first.
+      -- An owner gets the next part of a long series while it sends the first.
       if is_owner and chosen.job_ids <> '{}' and not chosen.has_failed then
         open_lanes := open_lanes || lane.id;
       end if;
 
-      -- A lane that is kept back looks again later, the longer its key has run and the more lanes
-      -- are in its position.
+      -- A lane whose due job cannot start gets its next turn later: the longer its key has been
+      -- running, and the more such lanes there are, the later.
       if chosen.job_ids = '{}' and due_at <= at then
         kept_back := kept_back + 1;
         served_at := at + least(interval '1 second',
@@ -123,6 +142,8 @@ begin
       job_ids := job_ids || chosen.job_ids;
       lane_ids := lane_ids || lane.id;
     end if;
+
+    -- A stream's shared lane does not list its running jobs; see `streams.sql`.
     if is_owner and lane.id = shared_lane then
       chosen.job_ids := '{}';
     end if;
@@ -137,50 +158,55 @@ begin
       served_ats := served_ats || served_at;
       slice_ends := slice_ends || cardinality(listed_ids);
     end if;
+
     exit when cardinality(job_ids) >= most;
   end loop;
 
-  -- Whoever adds a job also calls its lane, which creates the lane again.
+  -- Deleting an empty lane is safe. Whoever adds a job also wakes its lane, which creates it again.
   if empty_lanes <> '{}' then
     delete from {schema}.lane l where l.id = any(empty_lanes);
   end if;
 
+  -- Stores the next state of the other lanes.
   if served_lanes <> '{}' then
     update {schema}.lane l
-      set version = l.version + 1, in_order = false,
-        (running, is_full, next_due_at, served_at) = (
-          select r.running, l.id <> all(open_lanes) and r.running <> '{}',
-            due_ats[nth], served_ats[nth]
-          from array_position(served_lanes, l.id) nth,
-            lateral (
-              select l.running || listed_ids[slice_ends[nth] + 1 : slice_ends[nth + 1]]
-                as running) r)
+    set version = l.version + 1, in_order = false,
+      (running, is_full, next_due_at, served_at) = (
+        select listed.running, l.id <> all(open_lanes) and listed.running <> '{}',
+          due_ats[nth], served_ats[nth]
+        from array_position(served_lanes, l.id) nth,
+          lateral (
+            select l.running || listed_ids[slice_ends[nth] + 1 : slice_ends[nth + 1]] as running
+          ) listed)
     where l.id = any(served_lanes);
   end if;
 
+  -- Leases the jobs, and starts them.
   if job_ids <> '{}' then
-    -- Leases expire by the real clock, not by `at`.
+    -- Leases expire by the real clock, not by `at`. Each lease of a stream lists the shared lane,
+    -- by which `may_lease_stream` finds it.
     insert into {schema}.lease as l (session_id, job_ids, claimed_at, lane_ids)
-      values (session, job_ids, now(),
-        case when is_owner then array_remove(lane_ids, shared_lane) || shared_lane
-          else lane_ids end)
-      returning l.token into lease_token;
+    values (
+      session, job_ids, now(),
+      case when is_owner then array_remove(lane_ids, shared_lane) || shared_lane else lane_ids end)
+    returning l.token into lease_token;
     perform {durable_commit};
 
     perform {schema}.keep_batches_whole(true);
     update {schema}.job j
-      set state = 'running', lease_token = lease_token, started_at = greatest(at, j.due_at),
-        -- Caps `attempt`, because an integer overflow in one job would fail the whole claim.
-        attempt = least(j.attempt, 2147483646) + 1
+    set state = 'running', lease_token = lease_token, started_at = greatest(at, j.due_at),
+      -- Caps `attempt`, because an integer overflow in one job would fail the whole claim.
+      attempt = least(j.attempt, 2147483646) + 1
     where j.id = any(row_ids);
   end if;
 
-  -- The floor rises in steps, because an open snapshot keeps its old rows too.
+  -- The floor rises in large steps, because an old snapshot keeps its replaced rows too.
   if shared_lane = any(lane_ids) then
     perform {schema}.raise_lane_floor(shared_lane, 4096);
   end if;
 
-  -- A turn that is still due may be that of a lane which another transaction has locked.
+  -- A turn that is still due may be that of a lane which another transaction has locked. So a claim
+  -- that found nothing waits at least a millisecond.
   next_turn_at := (
     select greatest(l.turn_at, case when job_ids = '{}' then at + interval '1 millisecond' end)
     from {schema}.lane l

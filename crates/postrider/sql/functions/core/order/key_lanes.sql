@@ -6,7 +6,7 @@
 -- A claim reads only the head of the shared lane. A key that would clog that head is *set apart*:
 -- as its jobs reach the head, they move to the *key's lane*, which is the one that it would have
 -- without batches. That happens to a key which has failed, must wait, is slow or floods the lane.
--- It lasts while the key's lane has a job or a hold.
+-- It lasts while the key's lane has a job or is held.
 --
 -- The order of a key's jobs is that of their events, whichever lanes and rows they are in. A row's
 -- place is never above the seq of its first job, so every job beyond a row has a higher seq than
@@ -32,8 +32,10 @@ begin
 end
 $$;
 
--- Returns those of the lanes of some keys that have a job or a hold. Usually none has, which one
--- scan shows. Indexes: job_place_in_lane, lane_held, lane_pkey.
+-- Returns those of `key_lanes` whose keys are set apart: the lane has a job or is held. A running
+-- job counts only with `counts_running`. Usually no key is set apart, which one scan shows.
+--
+-- Indexes: job_place_in_lane, lane_held, lane_pkey.
 create or replace function {schema}.keys_apart(
   subscription integer, key_lanes bigint[], counts_running boolean, at timestamptz)
   returns bigint[] language plpgsql stable
@@ -41,10 +43,10 @@ create or replace function {schema}.keys_apart(
 #variable_conflict use_variable
 begin
   if not exists (
-        select from {schema}.job j where j.lane_id = any(key_lanes) and j.place is not null)
-      and not exists (
-        select from {schema}.lane l
-        where l.subscription_id = subscription and l.held is not null) then
+      select from {schema}.job j where j.lane_id = any(key_lanes) and j.place is not null)
+    and not exists (
+      select from {schema}.lane l where l.subscription_id = subscription and l.held is not null)
+  then
     return '{}';
   end if;
 
@@ -58,7 +60,7 @@ begin
 end
 $$;
 
--- Returns the lane that the key of one job of a row has.
+-- Returns the key's lane for the job `job_id`, which is in the row `own`.
 create or replace function {schema}.key_lane_of_job(own {schema}.job, job_id bigint) returns bigint
   language plpgsql stable as $$
 declare
@@ -70,8 +72,9 @@ begin
 end
 $$;
 
--- Returns the first job of a key, for a later job of it in the row `own` of a shared lane. It looks
--- only in the key's lane and in the first row of the shared one, so null proves nothing.
+-- Returns the first job of a key, given its later job `job_id` in the row `own` of a shared lane.
+-- It looks only in the key's lane and in the first row of the shared lane, so null does not prove
+-- that there is no earlier job.
 create or replace function {schema}.first_job_of_key(own {schema}.job, job_id bigint) returns bigint
   language plpgsql stable set plan_cache_mode = force_generic_plan as $$
 declare
@@ -82,48 +85,59 @@ begin
   return (
     select k.id
     from (
-      (select j.id, j.event_seq, key_lane as lane from {schema}.job j
-       where j.lane_id = key_lane and j.place is not null order by j.place, j.id limit 1)
+      -- The first job in the key's lane.
+      (select j.id, j.event_seq, key_lane as lane
+       from {schema}.job j
+       where j.lane_id = key_lane and j.place is not null
+       order by j.place, j.id limit 1)
+
       union all
+
+      -- The jobs in the first row of the shared lane.
       select unnest(coalesce((j.batch).ids, array[j.id])),
-        unnest(coalesce((j.batch).seqs, array[j.event_seq])), unnest({key_lanes(row => j)})
+        unnest(coalesce((j.batch).seqs, array[j.event_seq])),
+        unnest({key_lanes(row => j)})
       from (
         select * from {schema}.job j
         where j.lane_id = own.lane_id and j.place >= {schema}.lane_floor(own.lane_id)
-        order by j.place, j.id limit 1) j) k
+        order by j.place, j.id limit 1) j
+    ) k
     where k.lane = key_lane and k.event_seq < own_seq
     order by k.event_seq
     limit 1);
 end
 $$;
 
--- Moves locked, pending rows to the lanes of their keys. Each row has jobs of one key only.
+-- Moves locked, pending rows to the lanes of their keys, which `own_lanes` has for each row. Each
+-- row has jobs of one key only.
 create or replace function {schema}.set_apart(row_ids bigint[], own_lanes bigint[]) returns void
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 begin
   perform {schema}.keep_batches_whole(true);
+
   with moved as (
     update {schema}.job j
-      set lane_id = own_lanes[array_position(row_ids, j.id)], place = j.event_seq
+    set lane_id = own_lanes[array_position(row_ids, j.id)], place = j.event_seq
     where j.id = any(row_ids)
-    returning j.subscription_id, j.lane_id, j.due_at)
+    returning j.subscription_id, j.lane_id, j.due_at
+  )
   {call_lanes(
     jobs => moved, due_at => greatest(now(), min(j.due_at) over (partition by j.lane_id)))};
 end
 $$;
 
--- Holds a key's lane, for a job that has failed for good in the shared lane. Without an end,
--- a parked key is held until it is released.
+-- Holds a key's lane, for a job that has failed for good in the shared lane, and returns the lane's
+-- id. A parked key is held until it is released, and any other until the time `until`.
 create or replace function {schema}.hold_key(
   subscription integer, of_tenant text, of_key text, cause {schema}.lane_held, reason text,
   job_id bigint, since timestamptz default now(), until timestamptz default null)
   returns bigint language plpgsql as $$
 declare
-  own bigint := {schema}.lane_of(subscription, 'key', of_tenant, of_key);
+  key_lane bigint := {schema}.lane_of(subscription, 'key', of_tenant, of_key);
 begin
   insert into {schema}.lane as l
     (id, subscription_id, tenant, key, held, held_reason, held_job_id, held_at, held_until)
-  values (own, subscription, of_tenant, of_key, cause, reason, job_id, since,
+  values (key_lane, subscription, of_tenant, of_key, cause, reason, job_id, since,
     case when cause = 'parked' then 'infinity' else until end)
   on conflict (id) do update
     set (tenant, key, held, held_reason, held_job_id, held_at, held_until, version) = (
@@ -131,16 +145,17 @@ begin
       excluded.held_at, excluded.held_until, l.version + 1);
 
   -- A blocking job goes along at once, because the hold ends when its lane sees the job leave.
-  perform {schema}.set_apart(array[j.id], array[own])
+  perform {schema}.set_apart(array[j.id], array[key_lane])
   from (
     select j.id from {schema}.job j
     where j.id = job_id and j.state = 'pending' for no key update) j;
-  return own;
+
+  return key_lane;
 end
 $$;
 
--- Passes on a hold that a rescue or an upgrade has put on a shared lane. One statement can name
--- only one key there, so the other jobs that it has discarded are looked up.
+-- Moves a hold from a shared lane to the lane of the key that it names; a trigger on `lane`. A
+-- rescue or an upgrade puts such a hold there.
 create or replace function {schema}.pass_hold_to_key() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp
   set enable_seqscan = off set jit = off as $$
@@ -153,6 +168,7 @@ begin
   perform {schema}.hold_key(new.subscription_id, new.tenant, new.key, new.held, new.held_reason,
     new.held_job_id, new.held_at, new.held_until);
 
+  -- A rescue can name only one key on the lane, but may have discarded the jobs of others too.
   perform {schema}.hold_key(h.subscription_id, h.tenant,
     coalesce((select e.key from {schema}.event_at(h.event_seq, h.event_occurred_at) e), ''),
     'parked', h.last_error, h.id)

@@ -1,18 +1,21 @@
 -- The *floor* of a shared lane is a place below which it has no row. Claims read the lane from
--- there, and so pass over the finished rows that an open snapshot keeps in the index.
+-- there, and so pass over the finished rows that an old snapshot keeps in the index.
 --
 -- Unlike a scan bound, the floor is never wrong, because a job that it hid would be overtaken.
--- Whoever puts a row into the lane takes the floor's lock in share mode, and lowers the floor in the
--- same transaction. A claim raises it only while nobody else has that lock.
+-- Whoever puts a row into the lane takes the floor's lock in share mode, and lowers the floor in
+-- the same transaction. A claim raises it only while nobody else has that lock.
 --
--- Floors are rows of `scan_position`. A claim writes one without an upper end, and a writer one for
--- its own place. The lowest counts, but only if a claim has written any.
+-- A floor is stored as ranges of places in `scan_position`. A claim writes a range without an upper
+-- end, and a writer one for its own place. The floor is the lowest start among them. Until a claim
+-- has written a range, there is no floor.
 
+-- Returns the key of the advisory lock that protects a lane's floor.
 create or replace function {schema}.lane_floor_lock(lane bigint) returns bigint
   language sql immutable as $$
   select hashtextextended({schema_literal} || '.floor', lane)
 $$;
 
+-- Returns a lane's floor, or a number below every place if it has none.
 create or replace function {schema}.lane_floor(lane bigint) returns bigint
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -26,12 +29,13 @@ begin
 end
 $$;
 
+-- Lowers the floor for a row that enters a shared lane below it; a trigger on `job`.
 create or replace function {schema}.lower_lane_floor() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
   perform pg_advisory_xact_lock_shared({schema}.lane_floor_lock(new.lane_id));
 
-  -- At a higher isolation level, the floor may have risen unseen.
+  -- Above READ COMMITTED, the floor may have risen unseen, so the place is always stored.
   if current_setting('transaction_isolation') = 'read committed' then
     if new.place >= {schema}.lane_floor(new.lane_id) then
       return null;
@@ -45,6 +49,7 @@ begin
 end
 $$;
 
+-- Returns the first place in a lane from `floor` on, or null if it has no row there.
 create or replace function {schema}.first_place(lane bigint, floor bigint) returns bigint
   language plpgsql stable set plan_cache_mode = force_generic_plan set enable_sort = off as $$
 begin
@@ -56,6 +61,7 @@ begin
 end
 $$;
 
+-- Returns the place of a shared lane's first pending row, or null.
 create or replace function {schema}.first_pending_place(lane bigint) returns bigint
   language plpgsql stable set plan_cache_mode = force_generic_plan set enable_sort = off as $$
 begin
@@ -84,7 +90,7 @@ begin
     return;
   end if;
 
-  -- A lower row may have come before the lock.
+  -- Looks again, because a lower row may have committed before the lock was taken.
   floor := {schema}.first_place(lane, {schema}.lane_floor(lane));
   if floor is not null then
     delete from {schema}.scan_position p where p.queue = 'lane ' || lane;

@@ -1,3 +1,6 @@
+-- The ids of lanes. A lane limits or orders the jobs of one key, one tenant or a whole
+-- subscription, as `subscription.lane_by` says. Writers compute its id, and never touch its row.
+
 -- Returns the id of the lane that the keys of a batched subscription share; see `key_lanes.sql`.
 create or replace function {schema}.shared_lane(subscription_id integer) returns bigint
   language sql immutable as $$
@@ -13,9 +16,11 @@ create or replace function {schema}.lane_of(
   select case lane_by
     when 'key' then case
       when is_batched then {schema}.shared_lane(subscription_id)
-      else hashtextextended(coalesce(key, ''), hashtextextended(tenant, subscription_id)) end
+      else hashtextextended(coalesce(key, ''), hashtextextended(tenant, subscription_id))
+    end
     when 'tenant' then hashtextextended(tenant, subscription_id)
-    when 'subscription' then subscription_id end
+    when 'subscription' then subscription_id
+  end
 $$;
 
 -- Returns whether a subscription's keys share a lane, as they do if it is batched.
@@ -27,7 +32,8 @@ begin
 end
 $$;
 
--- Like the `lane_of` above, but never a shared lane. Holds and retried jobs go here.
+-- Like the `lane_of` above, but never returns a shared lane. It gives the lane in which a key is
+-- held, and to which a retried job goes.
 create or replace function {schema}.lane_of(
   subscription_id integer, lane_by text, tenant text, key text) returns bigint
   language sql immutable as $$

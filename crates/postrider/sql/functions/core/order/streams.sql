@@ -2,13 +2,15 @@
 -- and keeps the order of each key in memory. `src/engine/consume/stream.rs` explains that side.
 --
 -- A row of `stream` names the owner. An engine with a higher `rank` may take the stream at any
--- time, and any engine may once the owner's session has ended, or the owner has released it by
--- clearing the rank. The new owner starts nothing until the stream is *cleared*: it has seen that
--- no job is running. So it waits for its predecessor's last outcomes, or for the rescue. A
--- clearance holds only on the server that it was `cleared_on`, because a failover may bring back
--- running jobs that have ended.
+-- time. Any engine may once the owner's session has ended, or the owner has released the stream by
+-- setting its rank to null.
 --
--- Whoever starts a job holds `lock_claims`, and reads the row after taking it.
+-- A new owner starts nothing until the stream is *cleared*: the owner has seen that no job is
+-- running. So it waits for its predecessor's last outcomes, or for the rescue. A clearance is valid
+-- only on the server in `cleared_on`, because a failover may bring back running jobs that have
+-- ended.
+--
+-- Whoever starts a job holds the lock of `lock_claims`, and reads the row after taking it.
 --
 -- The running rows of a stream's shared lane are not listed in `lane.running`, so that a healthy
 -- round writes no row of `lane`.
@@ -28,38 +30,40 @@ begin
 end
 $$;
 
--- Makes a session the owner of a stream if it may be, and stores its rank. Returns the stream as it
--- is afterwards.
+-- Makes a session the owner of a stream if it may be, and stores its rank. Clears the stream if
+-- that is possible. Returns the stream's row as it is afterwards.
 create or replace function {schema}.bid_for_stream(
   session uuid, subscription integer, offered_rank smallint) returns {schema}.stream
   language plpgsql as $$
 declare
-  t {schema}.stream;
+  latest {schema}.stream;
 begin
   insert into {schema}.stream as s (subscription_id, session_id, rank)
-    select subscription, session, offered_rank
-    where exists (select from {schema}.session o where o.id = session and o.ended_at is null)
-      -- An engine that stands by writes nothing, not even the lock of a conflict.
-      and not exists (
-        select from {schema}.stream s
-        where s.subscription_id = subscription and {has_owner(stream => s)}
-          and (s.rank = offered_rank or s.rank > offered_rank and s.session_id <> session))
+  select subscription, session, offered_rank
+  where exists (select from {schema}.session o where o.id = session and o.ended_at is null)
+    -- A bid that would change nothing writes nothing, not even the lock of a conflict.
+    and not exists (
+      select from {schema}.stream s
+      where s.subscription_id = subscription
+        and {has_owner(stream => s)}
+        and (s.rank = offered_rank or s.rank > offered_rank and s.session_id <> session))
   on conflict (subscription_id) do update
-    set session_id = session, rank = offered_rank,
-      cleared_on = case when s.session_id = session then s.cleared_on end
-    where s.session_id = session or s.rank < offered_rank or not {has_owner(stream => s)};
+  set session_id = session, rank = offered_rank,
+    cleared_on = case when s.session_id = session then s.cleared_on end
+  where s.session_id = session or s.rank < offered_rank or not {has_owner(stream => s)};
 
-  select * into t from {schema}.stream s where s.subscription_id = subscription;
-  if t.session_id = session and not {is_clear(stream => t)} then
+  select * into latest from {schema}.stream s where s.subscription_id = subscription;
+  if latest.session_id = session and not {is_clear(stream => latest)} then
     -- The lock shows that no claim of an earlier owner is still under way.
     if {schema}.lock_claims(subscription) then
       update {schema}.stream s set cleared_on = {this_server}
       where s.subscription_id = subscription and s.session_id = session
         and not {schema}.has_running_jobs(subscription)
-      returning s.cleared_on into t.cleared_on;
+      returning s.cleared_on into latest.cleared_on;
     end if;
   end if;
-  return t;
+
+  return latest;
 end
 $$;
 
@@ -72,19 +76,22 @@ begin
     return false;
   end if;
 
+  -- The `case` reads the leases only if the owner has gone.
   delete from {schema}.stream s
   where s.subscription_id = subscription
-    and case when {has_owner(stream => s)} then false
-      else not {schema}.has_running_jobs(subscription) end;
+    and case
+      when {has_owner(stream => s)} then false
+      else not {schema}.has_running_jobs(subscription)
+    end;
   return not found;
 end
 $$;
 
--- Returns whether a session may start jobs of a stream. The caller holds `lock_claims`.
+-- Returns whether a session may start jobs of a stream: it is the owner, the stream is cleared, and
+-- the subscription may run. The caller holds `lock_claims`.
 --
--- `last_token` is the latest lease that the session has received. A later one has lost its
--- response, and has jobs that new ones would overtake. Each lease of a stream lists the shared
--- lane.
+-- `last_token` is the latest lease that the session has received. If there is a later lease, its
+-- response was lost, and new jobs would overtake those in it.
 create or replace function {schema}.may_lease_stream(
   session uuid, subscription integer, last_token bigint) returns boolean
   language plpgsql set plan_cache_mode = force_generic_plan as $$
@@ -118,6 +125,7 @@ begin
   if not {schema}.lock_claims(subscription) or keys_away && key_lanes then
     return null;
   end if;
+
   if not {schema}.may_lease_stream(session, subscription, last_token)
       or {schema}.first_pending_place(lane) is not null
       or {schema}.keys_apart(subscription, key_lanes, false, at) <> '{}' then
@@ -129,7 +137,8 @@ begin
     returning l.token into token;
   perform {durable_commit};
 
-  -- Tokens follow the server's clock. After that was set back, the owner would not find this one.
+  -- Tokens come from the server's clock. After that was set back, the owner would not find this
+  -- lease, because it looks only above `last_token`.
   if token <= last_token then
     delete from {schema}.lease l where l.token = token;
     return null;
@@ -138,7 +147,8 @@ begin
 end
 $$;
 
--- Returns the events of the leases that an owner has not received yet, each once.
+-- Returns the events of the leases that an owner has not received yet, each once. `last_tokens` has
+-- the latest received lease for each of `subscriptions`.
 create or replace function {schema}.stream_events(
   session uuid, subscriptions integer[], last_tokens bigint[]) returns setof {schema}.event
   language plpgsql set plan_cache_mode = force_generic_plan as $$
@@ -162,9 +172,9 @@ begin
 end
 $$;
 
--- Calls the shared lane of a job that is pending again. A settle or a rescue would not find it in
--- `lane.running` if it ran in a stream. This is a trigger, so that it also follows the rescue of an
--- older engine.
+-- Wakes the shared lane of a job that is pending again. A settle or a rescue would not find the job
+-- in `lane.running` if it ran in a stream. This is a trigger on `job`, so that it also applies to
+-- the rescue of an older engine.
 create or replace function {schema}.call_shared_lane() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin

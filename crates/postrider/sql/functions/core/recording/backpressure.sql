@@ -13,15 +13,19 @@ begin
 end
 $$;
 
--- Returns whether a measurement is outdated: engines work off the backlog, but none measures it.
--- Its limit is then not enforced.
+-- Returns whether a measurement is outdated, given when the next one was due. Engines then work off
+-- the backlog but none measures it, so its limit is not enforced.
 create or replace function {schema}.is_unmeasured(due_at timestamptz) returns boolean
   language sql as $$
   select due_at < clock_timestamp() - interval '5 minutes' and {schema}.is_engine_running()
 $$;
 
--- Adds up to 1,000 further events to a limit's backlog, ending with `seq`, which is being recorded.
--- Does nothing if another writer is counting, or where an update could abort the transaction.
+-- Adds the events since the last count to a limit's backlog, for a writer while no engine runs.
+-- `scope` is 'type' or 'tenant', and `seq` is the event that is being recorded. Reads at most 1,000
+-- events.
+--
+-- Does nothing if another writer is counting, or above READ COMMITTED, where the update could abort
+-- the transaction.
 create or replace function {schema}.count_new_events(scope text, name text, seq bigint) returns void
   language plpgsql as $$
 declare
@@ -33,70 +37,80 @@ begin
     return;
   end if;
 
-  select l.* into known from {schema}.backlog_limit l
-    where l.scope = count_new_events.scope and l.name = count_new_events.name
-      and l.counted_seq < seq for no key update skip locked;
+  select l.* into known
+  from {schema}.backlog_limit l
+  where l.scope = count_new_events.scope and l.name = count_new_events.name and l.counted_seq < seq
+  for no key update skip locked;
   if not found then
     return;
   end if;
 
-  -- Planned for each call, so that only recent partitions are locked.
+  -- Gives the new backlog, and the seq up to which it has counted. The query is planned for each
+  -- call, so that only recent partitions are locked.
   execute format(
-    'select $1 + count(*) filter (where e.name = $5), case count(*) when 1000 then max(e.seq) else $3 end
-      from (select e.seq, e.%I as name from %s.event e
-        where e.seq > $2 and e.seq <= $3 and e.occurred_at >= $4 order by e.seq limit 1000) e',
-          scope, {schema_literal})
-    into total, up_to using known.backlog, known.counted_seq, seq,
-      known.measured_at - interval '1 hour', name;
+    'select $1 + count(*) filter (where e.name = $5),
+       case count(*) when 1000 then max(e.seq) else $3 end
+     from (
+       select e.seq, e.%I as name from %s.event e
+       where e.seq > $2 and e.seq <= $3 and e.occurred_at >= $4
+       order by e.seq limit 1000) e',
+    scope, {schema_literal})
+  into total, up_to
+  using known.backlog, known.counted_seq, seq, known.measured_at - interval '1 hour', name;
 
+  -- The event `seq` is not inserted yet, so it is added here if the count has reached it.
   total := total + (up_to = seq)::integer;
+
   update {schema}.backlog_limit l
     set backlog = total, counted_seq = up_to, is_refusing = l.is_refusing or total >= l.backlog_max
     where l.scope = count_new_events.scope and l.name = count_new_events.name;
 end
 $$;
 
--- Raises PR010 if a limit refuses the event. Watched tables are exempt, as in `check_unfit`.
+-- Raises PR010 if a limit refuses the event `seq`. Watched tables are exempt, as in `check_unfit`.
 create or replace function {schema}.check_backlog(
   type text, tenant text, seq bigint, batch_position integer) returns void language plpgsql as $$
 declare
-  near record;
+  near_limit record;
 begin
   if batch_position = 0 and pg_trigger_depth() > 0 then
     return;
   end if;
 
-  for near in
+  -- A limit matters if it refuses, if the events since its last count could have reached it, or if
+  -- they are enough for another count.
+  for near_limit in
     select l.* from {schema}.backlog_limit l
     where (l.scope = 'type' and l.name = type or l.scope = 'tenant' and l.name = tenant)
       and (l.is_refusing or seq - l.counted_seq >= least(l.backlog_max - l.backlog, 1000))
   loop
-    if near.is_refusing and not {schema}.is_unmeasured(near.due_at) then
-      perform {schema}.refuse('PR010', near.scope,
-        format('%s: the backlog of %s reached its limit of %s', near.scope, near.name,
-          near.backlog_max),
+    if near_limit.is_refusing and not {schema}.is_unmeasured(near_limit.due_at) then
+      perform {schema}.refuse('PR010', near_limit.scope,
+        format('%s: the backlog of %s reached its limit of %s', near_limit.scope, near_limit.name,
+          near_limit.backlog_max),
         'Try again once more events are delivered: see `postrider backpressure list`.',
         batch_position);
     elsif not {schema}.is_engine_running() then
-      perform {schema}.count_new_events(near.scope, near.name, seq);
+      perform {schema}.count_new_events(near_limit.scope, near_limit.name, seq);
     end if;
   end loop;
 end
 $$;
 
--- Updates `event_type.is_limited`. Locked types are left to the next measurement.
+-- Updates `event_type.is_limited`, which makes `record` call `check_backlog`. A limit on a tenant
+-- marks all types. Locked types are left to the next measurement.
 create or replace function {schema}.mark_limited_types() returns void language sql as $$
   update {schema}.event_type e set is_limited = not e.is_limited
   where e.type = any(array(
     select t.type from {schema}.event_type t
-    where t.is_limited <> (exists (select from {schema}.backlog_limit l where l.scope = 'tenant')
+    where t.is_limited <> (
+      exists (select from {schema}.backlog_limit l where l.scope = 'tenant')
       or t.type in (select l.name from {schema}.backlog_limit l where l.scope = 'type'))
     for no key update of t skip locked))
 $$;
 
--- Measures all backlogs if that is due, and returns whether there are any limits. A refusal ends at
--- nine tenths of the limit. Measurements are spaced so that they take a twentieth of the time, but
--- never so far that one becomes outdated.
+-- Measures all backlogs if that is due at the time `at`, and returns whether there are any limits.
+-- A backlog is the number of events that await their fan-out or have an unfinished job.
 create or replace function {schema}.measure_backlogs(at timestamptz) returns boolean
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
@@ -104,7 +118,9 @@ declare
   first_due_at timestamptz := (select min(l.due_at) from {schema}.backlog_limit l);
   recent_from timestamptz := started_at - interval '7 days';
   last_seq bigint;
+  -- For each subscription's id, the job up to which nothing counts; see `excuse_backlogs`.
   excused jsonb;
+  -- The number of events for each label, such as 'tenant acme' or 'type order.placed'.
   backlogs jsonb;
 begin
   if first_due_at is null or first_due_at > at
@@ -112,57 +128,85 @@ begin
     return first_due_at is not null;
   end if;
 
+  -- The last seq that has been drawn. Later events are left to the next count.
   select s.last_value - (not s.is_called)::integer into last_seq from {schema}.event_seq s;
   excused := {schema}.excuse_backlogs();
+
+  -- Each of the three scans ends at twice the highest possible limit.
   with unfinished as (
-    (select o.seq, o.occurred_at from {schema}.owed o
-     where o.seq > (select {schema}.relay_watermark()) order by o.seq desc limit 2000000)
+    (select o.seq, o.occurred_at
+     from {schema}.owed o
+     where o.seq > (select {schema}.relay_watermark())
+     order by o.seq desc limit 2000000)
+
     union
+
     -- Work that is held for its tenant's move cannot be done, and must not stop other tenants.
-    (select f.seq, f.occurred_at from {schema}.fanout_failure f
-     where f.is_behind or f.retry_at is distinct from 'infinity' order by f.seq desc limit 2000000)
+    (select f.seq, f.occurred_at
+     from {schema}.fanout_failure f
+     where f.is_behind or f.retry_at is distinct from 'infinity'
+     order by f.seq desc limit 2000000)
+
     union
-    -- Replays and redeliveries must not stop business writes.
-    select live.event_seq, live.event_occurred_at from (
-      select {jobs_in_row(row => j)} from {schema}.job j
+
+    select live.event_seq, live.event_occurred_at
+    from (
+      select {jobs_in_row(row => j)}
+      from {schema}.job j
+      -- Replays and redeliveries must not stop business writes.
       where j.origin = 'fanout'
         and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
-        -- Suspended jobs must not stop business writes either, since they may be waiting for them.
         and j.due_at < (select {schema}.tenant_horizon())
-        and (j.due_at <= now()
-          or (select true from {schema}.job_step s
-            where s.job_id = j.id and s.finished_at is null limit 1) is null)
+        -- Suspended jobs must not stop business writes either, since they may be waiting for them.
+        and (j.due_at <= now() or {unfinished_step(job => j)} is null)
       order by j.id desc limit 2000000) live
-  ), described as (
-    select e.tenant, e.type from unfinished u cross join {schema}.event_at(u.seq, u.occurred_at) e
+  ),
+
+  described as (
+    select e.tenant, e.type
+    from unfinished u
+    cross join {schema}.event_at(u.seq, u.occurred_at) e
     where u.seq <= last_seq and u.occurred_at >= recent_from
+
     union all
+
     -- Older events are read in chunks, because each lookup is planned anew.
-    select e.tenant, e.type from (
+    select e.tenant, e.type
+    from (
       select array_agg(u.seq) as seqs, min(u.occurred_at) as first, max(u.occurred_at) as last
-      from unfinished u where u.seq <= last_seq and u.occurred_at < recent_from
-      group by date_trunc('day', u.occurred_at, 'UTC'), u.seq / 2000) b
-    cross join {schema}.events_of_day(b.seqs, b.first, b.last) e
-  ), counted as (
+      from unfinished u
+      where u.seq <= last_seq and u.occurred_at < recent_from
+      group by date_trunc('day', u.occurred_at, 'UTC'), u.seq / 2000) chunk
+    cross join {schema}.events_of_day(chunk.seqs, chunk.first, chunk.last) e
+  ),
+
+  counted as (
     select coalesce('tenant ' || e.tenant, 'type ' || e.type collate "default") as label,
       count(*) as events
-    from described e group by grouping sets (e.tenant, e.type)
+    from described e
+    group by grouping sets (e.tenant, e.type)
   )
-  select jsonb_object_agg(c.label, c.events) into backlogs from counted c
-  where c.label in (select l.scope || ' ' || l.name collate "default"
-    from {schema}.backlog_limit l);
+
+  select jsonb_object_agg(c.label, c.events) into backlogs
+  from counted c
+  where c.label in (
+    select l.scope || ' ' || l.name collate "default" from {schema}.backlog_limit l);
 
   with measured as materialized (
     select l.scope, l.name,
       coalesce((backlogs ->> (l.scope || ' ' || l.name))::bigint, 0) as backlog
-    from {schema}.backlog_limit l for no key update skip locked
+    from {schema}.backlog_limit l
+    for no key update skip locked
   )
   update {schema}.backlog_limit l
   set backlog = m.backlog, counted_seq = last_seq, measured_at = started_at,
-    due_at = started_at + greatest(interval '1 second',
-      least(20 * (clock_timestamp() - started_at), '4 minutes')),
+    -- Measuring takes a twentieth of the time, but is due before `is_unmeasured` would object.
+    due_at = started_at
+      + greatest(interval '1 second', least(20 * (clock_timestamp() - started_at), '4 minutes')),
+    -- A refusal begins at the limit, and ends at nine tenths of it.
     is_refusing = m.backlog >= l.backlog_max or l.is_refusing and m.backlog > 0.9 * l.backlog_max
-  from measured m where l.scope = m.scope and l.name = m.name;
+  from measured m
+  where l.scope = m.scope and l.name = m.name;
 
   perform {schema}.mark_limited_types();
   return true;
@@ -179,6 +223,7 @@ begin
     perform {schema}.refuse('PR002', 'backlog_max', 'backlog_max: must be between 1 and 1,000,000');
   end if;
 
+  -- Waits for a measurement that is under way.
   perform pg_advisory_xact_lock(hashtextextended({schema_literal} || ' backlogs', 11));
   delete from {schema}.backlog_limit l
     where l.scope = limit_backlog.scope and l.name = limit_backlog.name;

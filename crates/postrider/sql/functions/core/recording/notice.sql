@@ -1,8 +1,5 @@
 -- The events that Postrider records itself.
 
-drop function if exists
-  {schema}.record_unchecked(text, text, text, text, jsonb, bytea, text, jsonb);
-
 -- Records an event without the checks of `record`, for callers that must not fail. Returns its id.
 create or replace function {schema}.record_own(type text, subject text, key text, tenant text,
   data jsonb, body bytea, content_type text, headers jsonb) returns uuid language plpgsql as $$
@@ -15,13 +12,13 @@ begin
   occurred_at := clock_timestamp();
   id := {schema}.event_id(occurred_at);
 
-  insert into {schema}.event as e (seq, occurred_at, id, type, subject, key, tenant, data, body,
-    content_type, headers)
-    values (seq, occurred_at, id, record_own.type,
-      record_own.subject, record_own.key, record_own.tenant,
-      record_own.data, record_own.body, record_own.content_type,
-      record_own.headers);
+  insert into {schema}.event as e
+    (seq, occurred_at, id, type, subject, key, tenant, data, body, content_type, headers)
+  values (
+    seq, occurred_at, id, record_own.type, record_own.subject, record_own.key, record_own.tenant,
+    record_own.data, record_own.body, record_own.content_type, record_own.headers);
   insert into {schema}.owed as o (seq, occurred_at) values (seq, occurred_at);
+
   perform {schema}.wake_relay('owed');
   return id;
 end
@@ -35,6 +32,7 @@ begin
   if starts_with(type, 'postrider.') is not true then
     raise insufficient_privilege using message = 'notice records only the types postrider.*';
   end if;
+
   perform {schema}.record_own(type, subject, key => subject, tenant => tenant, data => data,
     body => null, content_type => null, headers => null);
 end

@@ -1,12 +1,12 @@
--- `record_copies`: records printed events again that `record` would refuse.
+-- `record_copies`: records events that Postrider has printed, even those that `record` would
+-- refuse.
 --
--- A source may have taken an event over `data_bytes_max`, and some types are reserved or declared
--- only by their first event. A producer must not get around these limits, so only operators may
--- call this.
+-- A source of incoming webhooks may have accepted an event over `data_bytes_max`, and some types
+-- are reserved or declared only by their first event. A producer must not get around these limits,
+-- so only operators may call this.
 
 -- Records a batch element like `record_element`, but with a payload of up to 64 MiB, the highest
--- `data_bytes_max`. Its type may be a reserved one, and need not be declared if it is a source's or
--- that of a discard event.
+-- `data_bytes_max`. Its type may be a reserved one.
 create or replace function {schema}.record_copy(event jsonb, batch_position integer) returns uuid
   language plpgsql as $$
 declare
@@ -17,6 +17,7 @@ declare
   occurred_at timestamptz;
 begin
   perform {schema}.check_element(event, batch_position);
+
   select event ->> 'type' as type, event ->> 'subject' as subject, event ->> 'key' as key,
       coalesce(event ->> 'tenant', '') as tenant, (event ->> 'id')::uuid as id,
       case when event ->> 'body' is null then coalesce(event -> 'data', '{}') end as data,
@@ -28,10 +29,12 @@ begin
     copied.headers, copied.body, copied.content_type, 64 << 20, batch_position);
 
   is_declared := exists (select from {schema}.event_type t where t.type = copied.type);
-  is_left_to_relay := copied.type ~ '^incoming([.][A-Za-z0-9_-]+){2,}$'
-    and length(copied.type) <= 255
-    or exists (select from {schema}.subscription s
-      where copied.type in (s.discard_event, s.cancel_event));
+
+  -- The relay declares the types of incoming webhooks, and those of discard and cancel events.
+  is_left_to_relay :=
+    copied.type ~ '^incoming([.][A-Za-z0-9_-]+){2,}$' and length(copied.type) <= 255
+    or exists (
+      select from {schema}.subscription s where copied.type in (s.discard_event, s.cancel_event));
 
   if not is_declared and starts_with(copied.type, 'postrider.endpoint.') then
     perform {schema}.refuse('PR001', 'type',
@@ -47,21 +50,25 @@ begin
 
   if copied.id is null then
     copied.id := {schema}.event_id(occurred_at);
-  elsif not {schema}.claim_record_key(copied.id,
-      {schema}.content_hash(copied.type, copied.subject, copied.data,
-      copied.key, copied.tenant, copied.headers, copied.body, copied.content_type), seq,
-        occurred_at, batch_position) then
+  elsif not {schema}.claim_record_key(
+    copied.id,
+    {schema}.content_hash(copied.type, copied.subject, copied.data, copied.key, copied.tenant,
+      copied.headers, copied.body, copied.content_type),
+    seq, occurred_at, batch_position)
+  then
     return copied.id;
   end if;
 
   perform {schema}.check_backlog(copied.type, copied.tenant, seq, batch_position);
-  insert into {schema}.event as e (seq, occurred_at, id, tenant, type, subject, key, data, body,
-    content_type, headers)
-    values (seq, occurred_at, copied.id, copied.tenant, copied.type, copied.subject,
-      coalesce(copied.key, copied.subject), copied.data, copied.body, copied.content_type,
-      copied.headers);
 
+  insert into {schema}.event as e
+    (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
+  values (
+    seq, occurred_at, copied.id, copied.tenant, copied.type, copied.subject,
+    coalesce(copied.key, copied.subject), copied.data, copied.body, copied.content_type,
+    copied.headers);
   insert into {schema}.owed as o (seq, occurred_at) values (seq, occurred_at);
+
   perform {schema}.wake_relay('owed');
   return copied.id;
 end
@@ -81,8 +88,10 @@ begin
   end if;
 
   return array(
-    select case when is_copy[e.place] then {schema}.record_copy(e.event, e.place::integer)
-      else {schema}.record_element(e.event, e.place::integer) end
+    select case
+      when is_copy[e.place] then {schema}.record_copy(e.event, e.place::integer)
+      else {schema}.record_element(e.event, e.place::integer)
+    end
     from jsonb_array_elements(events) with ordinality e(event, place));
 end
 $$;

@@ -13,27 +13,30 @@ $$;
 create or replace function {schema}.check_element(event jsonb, batch_position integer) returns void
   language plpgsql as $$
 declare
-  odd text;
+  bad_field text;
 begin
   if jsonb_typeof(event) <> 'object' then
     perform {schema}.refuse('PR002', 'events',
       format('must be an object, not a JSON %s', jsonb_typeof(event)), null, batch_position);
   end if;
 
-  select string_agg(k, ', ' order by k) into odd from jsonb_object_keys(event) k
-    where k not in ('type', 'subject', 'data', 'body', 'content_type', 'key', 'tenant',
-      'headers', 'id');
-  if odd is not null then
-    perform {schema}.refuse('PR002', 'events', 'unknown field: ' || odd, null, batch_position);
+  select string_agg(k, ', ' order by k) into bad_field
+  from jsonb_object_keys(event) k
+  where k not in (
+    'type', 'subject', 'data', 'body', 'content_type', 'key', 'tenant', 'headers', 'id');
+  if bad_field is not null then
+    perform {schema}.refuse('PR002', 'events',
+      'unknown field: ' || bad_field, null, batch_position);
   end if;
 
-  select f.key into odd from jsonb_each(event) f
-    where f.key not in ('data', 'headers')
-      and jsonb_typeof(f.value) not in ('string', 'null') limit 1;
-  if odd is not null then
-    perform {schema}.refuse('PR002', odd,
-      format('%s: must be a string, not a JSON %s', odd, jsonb_typeof(event -> odd)), null,
-      batch_position);
+  select f.key into bad_field
+  from jsonb_each(event) f
+  where f.key not in ('data', 'headers') and jsonb_typeof(f.value) not in ('string', 'null')
+  limit 1;
+  if bad_field is not null then
+    perform {schema}.refuse('PR002', bad_field,
+      format('%s: must be a string, not a JSON %s', bad_field, jsonb_typeof(event -> bad_field)),
+      null, batch_position);
   end if;
 
   if not {schema}.is_uuid(event ->> 'id') then
@@ -64,45 +67,62 @@ $$;
 -- The planner inlines this function.
 create or replace function {schema}.is_name_or_absent(field jsonb, bytes_max integer)
   returns boolean language sql immutable as $$
-  select case jsonb_typeof(field) when 'string' then {schema}.is_name(field ->> 0, bytes_max)
-    else field is null or field = 'null' end
+  select case jsonb_typeof(field)
+    when 'string' then {schema}.is_name(field ->> 0, bytes_max)
+    else field is null or field = 'null'
+  end
 $$;
 
--- Returns whether a batch can be written as a set. It cannot if an event is invalid: an earlier
--- one may have a taken id, and the first error must be reported.
+-- Returns whether one statement can write a batch: every event is valid, and its type is declared,
+-- has no backlog limit and accepts its data.
+--
+-- An invalid event raises no error here. The caller must get the batch's first error, and that may
+-- be a taken id of an earlier event, which only `record` finds.
 create or replace function {schema}.check_events(events jsonb) returns boolean
   language plpgsql as $$
 declare
   event jsonb;
   place integer;
   data jsonb;
+
+  -- The times that `check_id_time` allows in a chosen id.
   oldest timestamptz := clock_timestamp() - (select s.idempotency_window from {schema}.setting s);
   newest timestamptz := clock_timestamp() + interval '1 day';
+
   -- Most batches have one type. If it has neither a schema nor a limit, it is looked up once.
-  usual jsonb := (
+  usual_type jsonb := (
     select to_jsonb(t.type) from {schema}.event_type t
     where t.type = events -> 0 ->> 'type' and t.rules is null and not t.is_limited);
 begin
+  -- The query passes over the typical events, which are plainly valid. The loop checks the others
+  -- in full. `->> 0` gives the text of a JSON string.
   for event, place in
     select b.event, b.place
     from (
       select e.event, e.place, e.event -> 'type' as type, e.event -> 'subject' as subject,
         e.event -> 'key' as key, nullif(e.event -> 'tenant', '""') as tenant, e.event -> 'id' as id,
         coalesce(e.event -> 'data', '{}') as data, e.event -> 'headers' as headers
-      from jsonb_array_elements(events) with ordinality e(event, place) offset 0) b
-    -- Typical events pass here. In doubt, leave an event to the loop.
-    where case when jsonb_typeof(b.event) = 'object'
-        and jsonb_typeof(b.type) = 'string' and jsonb_typeof(b.subject) = 'string'
+      from jsonb_array_elements(events) with ordinality e(event, place)
+      offset 0) b
+    where case
+      when jsonb_typeof(b.event) = 'object'
+        and jsonb_typeof(b.type) = 'string'
+        and jsonb_typeof(b.subject) = 'string'
         and b.event - '{type,subject,data,key,tenant,headers,id}'::text[] = '{}'
-        and {schema}.is_name(b.subject ->> 0, 1024) and {schema}.is_name_or_absent(b.key, 1024)
-        and {schema}.is_name_or_absent(b.tenant, 255) and {schema}.is_short(b.data)
-        and (b.id is null or jsonb_typeof(b.id) = 'string' and {schema}.is_uuid(b.id ->> 0)
-          and coalesce({schema}.id_time(b.id ->> 0), oldest) between oldest and newest)
+        and {schema}.is_name(b.subject ->> 0, 1024)
+        and {schema}.is_name_or_absent(b.key, 1024)
+        and {schema}.is_name_or_absent(b.tenant, 255)
+        and {schema}.is_short(b.data)
+        and (b.id is null
+          or jsonb_typeof(b.id) = 'string' and {schema}.is_uuid(b.id ->> 0)
+            and coalesce({schema}.id_time(b.id ->> 0), oldest) between oldest and newest)
         and (b.headers is null or {schema}.is_trace_only(b.headers))
         and not starts_with(b.type ->> 0, 'postrider.')
-      then b.type = usual or (
+      then b.type = usual_type or (
         select t.rules is null or {schema}.data_fit(b.data, t.broken, t.texts)
-        from {schema}.event_type t where t.type = b.type ->> 0 and not t.is_limited) end is not true
+        from {schema}.event_type t
+        where t.type = b.type ->> 0 and not t.is_limited)
+    end is not true
   loop
     perform {schema}.check_element(event, place);
     data := {schema}.checked_data(
@@ -110,9 +130,13 @@ begin
       coalesce(event ->> 'tenant', ''), nullif(event -> 'headers', 'null'),
       decode(event ->> 'body', 'hex'), event ->> 'content_type', place);
     perform {schema}.check_id_time((event ->> 'id')::uuid, place);
+
     if not exists (
-      select from {schema}.event_type t where t.type = event ->> 'type' and not t.is_limited
-        and (t.rules is null or {schema}.data_fit(data, t.broken, t.texts))) then
+      select from {schema}.event_type t
+      where t.type = event ->> 'type'
+        and not t.is_limited
+        and (t.rules is null or {schema}.data_fit(data, t.broken, t.texts)))
+    then
       return false;
     end if;
   end loop;
@@ -130,6 +154,7 @@ create or replace function {schema}.record_many(events jsonb) returns uuid[]
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
   ids uuid[];
+  -- The positions of the events whose chosen id was known already.
   repeats integer[];
 begin
   if jsonb_typeof(events) is distinct from 'array' then
@@ -140,21 +165,25 @@ begin
       format('events: %s in one batch; the limit is 10000', jsonb_array_length(events)));
   end if;
 
-  -- Setting up the statements below costs more than recording one event.
+  -- Records the events one by one if the statement below cannot write them. Also for a single
+  -- event, because setting that statement up costs more than `record`.
   if jsonb_array_length(events) < 2 or not {schema}.check_events(events) then
-    -- The events before a refused one are no writes of the caller; see `refuse`.
+    -- If an event is refused, `refuse` must not take the ones before it for writes of the caller.
     if pg_current_xact_id_if_assigned() is null then
       perform set_config('postrider.is_first_write', 'on', true);
     end if;
+
     ids := array(
       select {schema}.record_element(e.event, e.place::integer)
       from jsonb_array_elements(events) with ordinality e(event, place));
+
     perform set_config('postrider.is_first_write', '', true);
     return ids;
   end if;
 
   -- The transaction id first, the sequence second: the relay's watermark relies on this order.
   perform pg_current_xact_id();
+
   with batch as materialized (
     select e.place::integer, e.seq, e.occurred_at, e.chosen_id,
       coalesce(e.chosen_id, {schema}.event_id(e.occurred_at)) as id,
@@ -167,7 +196,10 @@ begin
       select e.*, nextval('{schema_in_literal}.event_seq') as seq, clock_timestamp() as occurred_at,
         (e.event ->> 'id')::uuid as chosen_id
       from jsonb_array_elements(events) with ordinality e(event, place)) e
-  ), claimed as (
+  ),
+
+  -- Stores the chosen ids, and returns the events whose id was free.
+  claimed as (
     insert into {schema}.record_key (id, content_hash, seq, occurred_at)
     select b.chosen_id,
       {schema}.content_hash(b.type, b.subject, b.data, b.key, b.tenant, b.headers, b.body,
@@ -176,25 +208,33 @@ begin
     from batch b where b.chosen_id is not null
     on conflict do nothing
     returning seq
-  ), new as not materialized (
+  ),
+
+  judged as not materialized (
     select b.*, b.chosen_id is null or b.seq in (select c.seq from claimed c) as is_new
     from batch b
-  ), recorded as (
+  ),
+
+  recorded as (
     insert into {schema}.event
       (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
-    select n.seq, n.occurred_at, n.id, n.tenant, n.type, n.subject, coalesce(n.key, n.subject),
-      n.data, n.body, n.content_type, n.headers
-    from new n where n.is_new
-  ), marked as (
-    insert into {schema}.owed (seq, occurred_at) select n.seq, n.occurred_at from new n
-      where n.is_new
+    select j.seq, j.occurred_at, j.id, j.tenant, j.type, j.subject, coalesce(j.key, j.subject),
+      j.data, j.body, j.content_type, j.headers
+    from judged j
+    where j.is_new
+  ),
+
+  made_owed as (
+    insert into {schema}.owed (seq, occurred_at)
+    select j.seq, j.occurred_at from judged j where j.is_new
   )
-  select array_agg(n.id), array_agg(n.place) filter (where not n.is_new) into ids, repeats
-  from new n;
+
+  select array_agg(j.id), array_agg(j.place) filter (where not j.is_new) into ids, repeats
+  from judged j;
 
   -- `record` accepts a known id with the same content, and refuses it with another.
   if repeats is not null then
-    -- An argument that comes from a table would be decompressed again for each repeat.
+    -- Makes a plain copy. A value from a table would be decompressed again for each repeat.
     events := events || '[]';
     perform {schema}.record_element(events -> (r.place - 1), r.place) from unnest(repeats) r(place);
   end if;

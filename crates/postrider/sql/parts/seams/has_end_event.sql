@@ -1,0 +1,13 @@
+-- Tells the core about steps: whether a job already has a discard event, or a cancel event. The
+-- part `note_end_event` stores that.
+--
+-- Takes:
+--   {job}           a row with `id`
+--   {is_cancelled}  whether the cancel event is meant
+--
+-- Gives a condition.
+exists (
+  select from {schema}.job_step p
+  where p.job_id = {job}.id
+    and p.name = ''
+    and case when {is_cancelled} then p.cancel_event_id else p.discard_event_id end is not null)
