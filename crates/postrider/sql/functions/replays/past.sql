@@ -1,10 +1,12 @@
 -- What replays to a subscription and redeliveries to an endpoint share: which past events can be
--- sent again, and that live events do not suffer for it.
+-- sent again, and which lanes are stuck.
 
 -- Returns the events with `after` < seq <= `up_to` that a recipient with these `types`, `of_tenant`
--- and `filter` can get again. Null means any. An event that awaits fan-out will be delivered live,
--- and one that was skipped or erased never. `verdict` is that of `filter_verdict`. The planner
--- inlines this, so the caller's settings and limit apply.
+-- and `filter` can get again. A null tenant or filter means any. `verdict` is that of
+-- `filter_verdict`.
+--
+-- It leaves out an event that awaits its fan-out, which will be delivered live, and one that was
+-- skipped or erased. The planner inlines this function, so the caller's settings and limit apply.
 create or replace function {schema}.past_events(
   after bigint, up_to bigint, since timestamptz, until timestamptz, types text[], of_tenant text,
   filter jsonpath)
@@ -15,25 +17,29 @@ create or replace function {schema}.past_events(
     f.fanned_out_at, f.routing_version, f.subscription_ids,
     {filter_verdict(filter => filter, event => e)}
   from {schema}.event e
-  join {schema}.fanout f on f.seq = e.seq and f.seq > after and f.seq <= up_to
+  join {schema}.fanout f on f.seq = e.seq
+    and f.seq > after and f.seq <= up_to
     and f.occurred_at >= since and f.occurred_at < until
-  where e.seq > after and e.seq <= up_to and e.occurred_at >= since and e.occurred_at < until
-    and e.type = any(types) and {serves_tenant(own => of_tenant, tenant => e.tenant)}
-    and not f.skipped and e.headers -> 'postrider-erased' is null
+  where e.seq > after and e.seq <= up_to
+    and e.occurred_at >= since and e.occurred_at < until
+    and e.type = any(types)
+    and {serves_tenant(own => of_tenant, tenant => e.tenant)}
+    and not f.skipped
+    and e.headers -> 'postrider-erased' is null
 $$;
 
--- Returns whether a lane's jobs wait for an operator, or for an earlier job that has failed or is
--- suspended.
+-- Returns whether a lane is *stuck*: it is held, or its first job is not due because it has failed
+-- or is suspended.
 create or replace function {schema}.is_stuck(lane_id bigint, at timestamptz) returns boolean
   language plpgsql stable set enable_seqscan = off set jit = off as $$
 begin
   return exists (select from {schema}.lane l where l.id = is_stuck.lane_id and l.held is not null)
-    or coalesce((
-    select j.state = 'pending' and j.due_at > at
-      and (j.attempt > 0 or (select true from {schema}.job_step s
-        where s.job_id = j.id and s.finished_at is null limit 1))
-    from {schema}.job j
-    where j.lane_id = is_stuck.lane_id and j.place is not null order by j.place, j.id limit 1),
+    or coalesce(
+      (select j.state = 'pending' and j.due_at > at
+         and (j.attempt > 0 or {unfinished_step(job => j)})
+       from {schema}.job j
+       where j.lane_id = is_stuck.lane_id and j.place is not null
+       order by j.place, j.id limit 1),
       false);
 end
 $$;

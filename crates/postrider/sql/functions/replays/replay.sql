@@ -1,10 +1,24 @@
--- Replays. A replay first counts its events, then sends them by creating their jobs in `seq` order,
--- then waits for those jobs. Each chunk commits together with the replay's position, so any process
--- can run the next chunk, and a crash neither skips nor repeats an event.
+-- Replays. A replay goes through three phases. It is *counting* its events, then *sending* them by
+-- creating their jobs in `seq` order, then *finishing* while it waits for those jobs. A *backfill*
+-- is the replay that gives a new subscription the past events.
+--
+-- Each chunk commits together with the replay's position, so any process can run the next chunk,
+-- and a crash neither skips nor repeats an event. `advance_replay`, at the end of this file, runs
+-- one chunk. The other functions get the replay as `r`, and those that change it return it without
+-- storing it.
+--
+-- A row of `replay` has:
+--
+--   after_seq, last_seq  the position, and the seq at which the phase ends
+--   days                 the result of `replay_days`
+--   backlog              the number of its unfinished jobs, which `backlog_max` limits
+--   stuck                how many of those wait in stuck lanes, and do not count for that limit
 
--- Returns the range of sequence numbers in each day of a replay's period, so that a chunk can name
--- its days and lock only their partitions. A day extends to the next partition, which covers the
--- default partition too. The result stays valid, because a replay's events are fixed at its start.
+-- Returns an array with an object for each day of a replay's period: when the day `starts` and
+-- `ends`, and its `first` and `last` seq. A chunk can thus name its days, and lock only their
+-- partitions. A day extends to the next partition, so the days cover the default partition too.
+--
+-- The result stays valid, because a replay's events are fixed at its start.
 create or replace function {schema}.replay_days(r {schema}.replay) returns jsonb
   language plpgsql set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off
   set enable_bitmapscan = off set timezone = 'UTC' as $$
@@ -17,25 +31,31 @@ declare
 begin
   -- Keeps partitions from being replaced meanwhile.
   perform from only {schema}.event;
+
   for starts, ends in
-    select d.at, lead(d.at, 1, 'infinity') over (order by d.at) from (
-      select right(c.relname, 8)::timestamptz from pg_inherits i
+    select d.at, lead(d.at, 1, 'infinity') over (order by d.at)
+    from (
+      select right(c.relname, 8)::timestamptz
+      from pg_inherits i
       join pg_class c on c.oid = i.inhrelid
       where i.inhparent = '{schema_in_literal}.event'::regclass and c.relname ~ '^event_[0-9]{8}$'
-      union all select '-infinity') d(at)
+      union all
+      select '-infinity') d(at)
   loop
     continue when ends <= r.since or starts >= r.until;
+
     begin
       select e.seq into first_seq from {schema}.event e
       where e.occurred_at >= starts and e.occurred_at < ends order by e.seq limit 1;
       select e.seq into last_seq from {schema}.event e
       where e.occurred_at >= starts and e.occurred_at < ends order by e.seq desc limit 1;
+
       -- Rolling back the subtransaction releases the partition's locks.
       raise no_data_found;
     exception when no_data_found then
       if last_seq > r.after_seq then
-        days := days || jsonb_build_object('starts', starts, 'ends', ends, 'first', first_seq,
-          'last', last_seq);
+        days := days || jsonb_build_object(
+          'starts', starts, 'ends', ends, 'first', first_seq, 'last', last_seq);
       end if;
     end;
   end loop;
@@ -50,28 +70,40 @@ create or replace function {schema}.replay_batch_end(r {schema}.replay) returns 
   language plpgsql stable
   set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
 declare
+  -- A filter makes each event more expensive.
   size integer := (
     select case when s.filter is null then 10000 else 500 end
     from {schema}.subscription s where s.id = r.subscription_id);
   day record;
   next_seq bigint;
 begin
+  -- Finds the next event's seq. The seqs of days may overlap, so several days may have to be read.
   for day in
-    select * from jsonb_to_recordset(r.days) d(starts timestamptz, ends timestamptz, first bigint,
-      last bigint)
-    where d.last > r.after_seq order by d.first
+    select *
+    from jsonb_to_recordset(r.days)
+      d(starts timestamptz, ends timestamptz, first bigint, last bigint)
+    where d.last > r.after_seq
+    order by d.first
   loop
     exit when day.first >= next_seq or next_seq = r.after_seq + 1;
-    next_seq := least(next_seq, case when day.first > r.after_seq then day.first else (
-      select e.seq from {schema}.event e
-      where e.occurred_at >= day.starts and e.occurred_at < day.ends and e.seq > r.after_seq
-      order by e.seq limit 1) end);
+
+    next_seq := least(next_seq, case
+      when day.first > r.after_seq then day.first
+      else (
+        select e.seq from {schema}.event e
+        where e.occurred_at >= day.starts and e.occurred_at < day.ends and e.seq > r.after_seq
+        order by e.seq limit 1)
+    end);
   end loop;
 
   return (
-    select least(r.last_seq, next_seq - 1 + size,
+    select least(
+      r.last_seq,
+      next_seq - 1 + size,
+      -- Just before the eighth new day.
       (array_agg(d.first order by d.first) filter (where d.first > r.after_seq))[8] - 1)
-    from jsonb_to_recordset(r.days) d(first bigint, last bigint) where d.last > r.after_seq);
+    from jsonb_to_recordset(r.days) d(first bigint, last bigint)
+    where d.last > r.after_seq);
 end
 $$;
 
@@ -90,28 +122,36 @@ declare
     where t.subscription_id = r.subscription_id
       and (r.type_pattern is null or t.type ~ r.type_pattern));
 begin
+  -- The period of the days that this chunk touches.
   select greatest(r.since, min(d.starts)), least(r.until, max(d.ends)) into lower_bound, upper_bound
   from jsonb_to_recordset(r.days) d(starts timestamptz, ends timestamptz, first bigint, last bigint)
-  where d.last > r.after_seq and d.first <= batch_end having count(*) > 0;
+  where d.last > r.after_seq and d.first <= batch_end
+  having count(*) > 0;
   if not found then
     return;
   end if;
 
   return query
-  select m.* from (
-    select e.seq, e.occurred_at, e.tenant, e.key, e.verdict as failure
-    -- The settings above force a merge join of two index ranges, whatever the statistics say.
-    from {schema}.past_events(r.after_seq, batch_end, lower_bound, upper_bound, types, s.tenant,
-      s.filter) e
-    where (r.key is null or e.key = r.key) and (r.tenant is null or e.tenant = r.tenant)
-      and e.routing_version < r.routing_version
-      and (not r.missed_only or s.id <> all(e.subscription_ids) and (
-        select true from {schema}.replay_job j where j.event_seq = e.seq and not j.is_cancelled
-          and s.id = (select o.subscription_id from {schema}.replay o where o.id = j.replay_id)
+    select m.*
+    from (
+      select e.seq, e.occurred_at, e.tenant, e.key, e.verdict as failure
+      -- The settings above force a merge join of two index ranges, whatever the statistics say.
+      from {schema}.past_events(
+        r.after_seq, batch_end, lower_bound, upper_bound, types, s.tenant, s.filter) e
+      where (r.key is null or e.key = r.key)
+        and (r.tenant is null or e.tenant = r.tenant)
+        and e.routing_version < r.routing_version
+        -- An event is missed if neither its fan-out nor a replay has given the subscription a job.
+        and (not r.missed_only
+          or s.id <> all(e.subscription_ids) and (
+            select true from {schema}.replay_job j
+            where j.event_seq = e.seq and not j.is_cancelled
+              and s.id = (select o.subscription_id from {schema}.replay o where o.id = j.replay_id)
             limit 1) is null)
-    order by e.seq offset 0) m
-  where m.failure is distinct from 'no'
-  order by m.seq limit most;
+      order by e.seq
+      offset 0) m
+    where m.failure is distinct from 'no'
+    order by m.seq limit most;
 end
 $$;
 
@@ -123,31 +163,39 @@ declare
 begin
   r.days := coalesce(r.days, {schema}.replay_days(r));
   batch_end := {schema}.replay_batch_end(r);
+
   select r.events + count(*), least(r.min_seq, min(e.seq)), greatest(r.max_seq, max(e.seq)),
     least(r.oldest_at, min(e.occurred_at)), greatest(r.newest_at, max(e.occurred_at)), batch_end
   into r.events, r.min_seq, r.max_seq, r.oldest_at, r.newest_at, r.after_seq
   from {schema}.replay_events(r, batch_end, null) e;
+
+  -- After the last chunk, sending starts again from the first event that was counted.
   if r.after_seq >= r.last_seq then
     r.phase := 'sending';
     r.after_seq := coalesce(r.min_seq - 1, 0);
     r.last_seq := coalesce(r.max_seq, 0);
   end if;
+
   return r;
 end
 $$;
 
 -- Creates up to `most` jobs and returns the updated replay. The caller shares the routing lock.
--- The jobs of a backfill rank before all live jobs of the subscription; other replays have the
--- lowest priority. In an ordered lane, only the event's sequence number counts.
+--
+-- The jobs of a backfill come before all live jobs of the subscription. Those of other replays have
+-- the lowest priority, 4. In an ordered lane, only the event's seq counts.
 create or replace function {schema}.replay_send(r {schema}.replay, most bigint, at timestamptz)
   returns {schema}.replay language plpgsql as $$
 declare
   s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
   batch_end bigint := {schema}.replay_batch_end(r);
   job_priority smallint := case when r.is_backfill then s.priority else 4 end;
-  -- A fan-out may have begun just before the subscription was created, and waited for it.
-  job_due_at timestamptz := case when r.is_backfill then r.created_at - interval '1 second'
-    else at end;
+  -- A backfill's jobs are due a second before it began, because a fan-out may have begun just
+  -- before the subscription was created, and waited for it.
+  job_due_at timestamptz := case
+    when r.is_backfill then r.created_at - interval '1 second'
+    else at
+  end;
   created bigint;
   stuck bigint;
 begin
@@ -156,6 +204,7 @@ begin
       {schema}.lane_of(s.id, s.lane_by, e.tenant, e.key, s.batch_max is not null) as lane_id
     from {schema}.replay_events(r, batch_end, most) e
   ),
+
   {add_jobs(
     source => wanted w where w.failure is null,
     id => w.job_id,
@@ -169,29 +218,39 @@ begin
     event_occurred_at => w.occurred_at,
     lane_id => w.lane_id,
     place => case when s.lane_on_failure is not null then w.seq end)},
+
   unjudged as (
     select w.job_id, s.id as subscription_id, job_priority as priority, s.lane_on_failure,
       w.seq, w.occurred_at, w.tenant, w.key, w.failure as error
     from wanted w where w.failure is not null
   ),
+
   {store_filter_errors(jobs => unjudged, origin => 'replay', at => at)},
+
   recorded as (
     insert into {schema}.replay_job (event_seq, replay_id, job_id)
       select w.seq, r.id, w.job_id from wanted w
   )
-  select count(*), case when count(*) = most then max(w.seq) else batch_end end, (
-    select coalesce(sum(l.jobs - 1), 0) from (
-      select n.lane_id, count(*) as jobs from wanted n where n.failure is null
-      group by 1 offset 0) l
-    where l.jobs > 1 and l.lane_id is not null and not r.is_backfill
-      and {schema}.is_stuck(l.lane_id, at))
-  into created, r.after_seq, stuck from wanted w;
+
+  select count(*),
+    -- A chunk that `most` has cut short continues after its last event.
+    case when count(*) = most then max(w.seq) else batch_end end,
+    -- The new jobs in stuck lanes, counted as in `replay_recount`.
+    (select coalesce(sum(l.jobs - 1), 0)
+     from (
+       select n.lane_id, count(*) as jobs from wanted n where n.failure is null
+       group by 1 offset 0) l
+     where l.jobs > 1 and l.lane_id is not null and not r.is_backfill
+       and {schema}.is_stuck(l.lane_id, at))
+  into created, r.after_seq, stuck
+  from wanted w;
 
   r.stuck := r.stuck + stuck;
   r.jobs := r.jobs + created;
   r.backlog := r.backlog + case when r.is_backfill then 0 else created end;
 
-  -- A late chunk may catch up by a tenth of a second at most.
+  -- The next chunk is due as the rate allows, or at once without a rate. A late replay may catch up
+  -- by a tenth of a second at most.
   r.due_at := coalesce(
     greatest(r.due_at, at - interval '100 milliseconds') + interval '1 second' * created / r.rate,
     at);
@@ -219,11 +278,14 @@ begin
     select count(*), 0 into r.backlog, r.stuck from {schema}.replay_backlog(r);
     return r;
   end if;
-  select coalesce(sum(l.jobs), 0), coalesce(sum(l.jobs - 1) filter (
-      where l.jobs > 1 and {schema}.is_stuck(l.lane_id, at)), 0)
-  into r.backlog, r.stuck from (
+
+  select coalesce(sum(l.jobs), 0),
+    coalesce(sum(l.jobs - 1) filter (where l.jobs > 1 and {schema}.is_stuck(l.lane_id, at)), 0)
+  into r.backlog, r.stuck
+  from (
     select (select j.lane_id from {schema}.job j where j.id = b.id) as lane_id, count(*) as jobs
-    from {schema}.replay_backlog(r) b(id) group by 1) l;
+    from {schema}.replay_backlog(r) b(id)
+    group by 1) l;
   return r;
 end
 $$;
@@ -233,6 +295,7 @@ create or replace function {schema}.replay_step(r {schema}.replay, at timestampt
   returns {schema}.replay language plpgsql as $$
 declare
   s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
+  -- A chunk has the jobs of a tenth of a second, and at most 1,000.
   most bigint := least(1000, (r.rate + 9) / 10);
   rests_until timestamptz;
 begin
@@ -242,9 +305,14 @@ begin
     return {schema}.replay_count(r);
   end if;
 
-  -- A large backlog is counted only when the result matters.
-  if r.backlog > 0 and (r.backlog <= 1000 or r.phase = 'finishing' or case r.stuck
-    when 0 then r.backlog + most > r.backlog_max else r.backlog - r.stuck > r.backlog_max * 0.9 end)
+  -- A large backlog is counted only when the result matters: at the end, or near the limit.
+  if r.backlog > 0 and (
+    r.backlog <= 1000
+    or r.phase = 'finishing'
+    or case r.stuck
+      when 0 then r.backlog + most > r.backlog_max
+      else r.backlog - r.stuck > r.backlog_max * 0.9
+    end)
   then
     r := {schema}.replay_recount(r, at);
     -- Nothing limits the number of stuck jobs, so the replay rests after a count, in proportion to
@@ -252,13 +320,15 @@ begin
     rests_until := at + r.stuck * interval '10 microseconds';
   end if;
 
+  -- Sends a chunk if events are left and a tenth of the backlog's limit is free.
   if r.after_seq < r.last_seq and r.backlog - r.stuck <= r.backlog_max * 0.9 then
     r := {schema}.replay_send(r, least(most, r.backlog_max - r.backlog + r.stuck), at);
   else
     -- The longer nothing has changed, and the more a count costs, the rarer the checks.
-    r.due_at := at + least(interval '1 second',
-      interval '20 milliseconds' + (at - r.advanced_at) / 2 + r.backlog
-        * interval '10 microseconds');
+    r.due_at := at + least(
+      interval '1 second',
+      interval '20 milliseconds' + (at - r.advanced_at) / 2
+        + r.backlog * interval '10 microseconds');
   end if;
 
   r.due_at := greatest(r.due_at, rests_until);
@@ -266,10 +336,12 @@ begin
     return r;
   end if;
 
-  -- Before an ordered subscription exists, relays may fan out a key's events in any order. An event
+  -- All jobs exist, but an ordered backfill must also wait for the fan-out of earlier events.
+  -- Before the subscription existed, relays could fan out a key's events in any order. An event
   -- that was overtaken is delivered live, and must have its job before any job starts.
   if r.is_backfill and s.lane_on_failure is not null and (
-    (select min(o.seq) from {schema}.owed o) < r.last_seq or exists (
+    (select min(o.seq) from {schema}.owed o) < r.last_seq
+    or exists (
       select from {schema}.fanout_failure f where f.seq < r.last_seq and f.retry_at < 'infinity'))
   then
     return r;
@@ -281,22 +353,25 @@ end
 $$;
 
 -- Advances the replay that has been due longest by one chunk. Returns the microseconds until the
--- next call is useful, or null if no replay is running, and whether workers have new jobs. A failed
--- chunk is noted on its replay and retried, so that it delays no other replay. With `yields`, the
--- replay then rests for three times as long as the chunk took.
+-- next call is useful, or null if no replay is running, and whether workers have new jobs.
+--
+-- A failed chunk is noted on its replay and retried later, so that it delays no other replay. With
+-- `yields`, a replay rests after each chunk for three times as long as that took.
 create or replace function {schema}.advance_replay(
   shift_us bigint, yields boolean, out wait_us bigint, out has_jobs boolean)
   language plpgsql set lock_timeout = '50ms' as $$
 declare
   at timestamptz := now() + shift_us * interval '1 microsecond';
-  old {schema}.replay;
+  stored {schema}.replay;
   r {schema}.replay;
 begin
   has_jobs := false;
-  select o.* into old from {schema}.replay o
+
+  select o.* into stored from {schema}.replay o
   where o.finished_at is null and o.paused_at is null and o.due_at <= at
   order by o.due_at limit 1 for no key update skip locked;
-  if old.id is null then
+
+  if stored.id is null then
     select greatest(0.02, extract(epoch from o.due_at - at)) * 1000000 into wait_us
     from {schema}.replay o
     where o.finished_at is null and o.paused_at is null order by o.due_at limit 1;
@@ -312,10 +387,11 @@ begin
     return;
   end if;
 
-  -- As in a fan-out: a crash undoes jobs and position together, and a claim commits later.
+  -- The commit need not wait for the disk. A crash undoes the jobs and the position together, and
+  -- the commit of a claim of these jobs makes them durable.
   perform set_config('synchronous_commit', 'off', true);
   wait_us := 0;
-  r := old;
+  r := stored;
 
   begin
     if exists (select from {schema}.subscription s
@@ -336,32 +412,42 @@ begin
       days = coalesce(o.days, r.days),
       due_at = greatest(r.due_at,
         case when yields then at + least(4 * (clock_timestamp() - now()), '10 seconds') end),
-      advanced_at = case when (r.phase, r.after_seq, r.backlog) = (old.phase, old.after_seq,
-        old.backlog)
-        then o.advanced_at else at end,
-      finished_at = case when r.phase in ('completed', 'cancelled') then at end, last_error = null
+      advanced_at = case
+        when (r.phase, r.after_seq, r.backlog) = (stored.phase, stored.after_seq, stored.backlog)
+          then o.advanced_at
+        else at
+      end,
+      finished_at = case when r.phase in ('completed', 'cancelled') then at end,
+      last_error = null
     where o.id = r.id;
 
-    has_jobs := case when r.is_backfill then r.phase = 'completed' else r.jobs > old.jobs end;
+    -- The subscription of a backfill is paused until the end, so workers can start nothing before.
+    has_jobs := case when r.is_backfill then r.phase = 'completed' else r.jobs > stored.jobs end;
   exception
     when lock_not_available then
-      update {schema}.replay o set due_at = at + interval '100 milliseconds' where o.id = old.id;
+      update {schema}.replay o
+      set due_at = at + interval '100 milliseconds'
+      where o.id = stored.id;
     when others then
-      update {schema}.replay o set due_at = at + interval '5 seconds', last_error =
-        left(sqlerrm, 1000)
-      where o.id = old.id;
+      update {schema}.replay o
+      set due_at = at + interval '5 seconds', last_error = left(sqlerrm, 1000)
+      where o.id = stored.id;
   end;
 end
 $$;
 
--- Returns whether a replay may still have to create jobs for events of a period.
+-- Returns whether a replay may still have to create jobs for events of a period, which retention
+-- must then keep. A replay that is counting does not know the times of its events yet, so its whole
+-- period counts.
 create or replace function {schema}.replay_needs(lower_bound timestamptz, upper_bound timestamptz)
   returns boolean language sql stable as $$
   select exists (
     select from {schema}.replay r
     join {schema}.subscription s on s.id = r.subscription_id and s.deleted_at is null
-    where r.phase in ('counting', 'sending') and case r.phase
-      when 'counting' then coalesce(r.since, '-infinity') < upper_bound
-        and least(r.until, r.created_at + interval '1 minute') > lower_bound
-      else r.oldest_at < upper_bound and r.newest_at >= lower_bound end)
+    where r.phase in ('counting', 'sending')
+      and case r.phase
+        when 'counting' then coalesce(r.since, '-infinity') < upper_bound
+          and least(r.until, r.created_at + interval '1 minute') > lower_bound
+        else r.oldest_at < upper_bound and r.newest_at >= lower_bound
+      end)
 $$;

@@ -1,5 +1,5 @@
 -- Checks the cron expression and the time zone of a schedule, so that a wrong one fails in the
--- application's transaction. Only engines compute ticks, and they read all that passes here.
+-- application's transaction. Only engines compute ticks, and they must accept whatever passes here.
 
 -- Returns the numbers that one field matches, or null if it is invalid. `names` stand for the
 -- numbers from `lowest` on.
@@ -8,17 +8,21 @@ create or replace function {schema}.cron_numbers(
   returns integer[] language plpgsql immutable as $$
 declare
   item text;
-  part text[];
+  parts text[];
   bounds integer[];
   numbers integer[];
 begin
   foreach item in array string_to_array(field, ',') loop
-    part := regexp_match(item,
+    -- An item is `*`, `FIRST` or `FIRST-LAST`, each with an optional `/STEP`. These are its three
+    -- parts.
+    parts := regexp_match(item,
       '^(?:\*|([0-9]{1,2}|[A-Z]{3})(?:-([0-9]{1,2}|[A-Z]{3}))?)(?:/([1-9][0-9]?))?$');
-    if part is null or item = '*' and field <> '*' then
+    if parts is null or item = '*' and field <> '*' then
       return null;
     end if;
 
+    -- Without FIRST, the range has all numbers. Without LAST, it has only FIRST, or with a step it
+    -- goes on to the highest number.
     bounds := array(
       select case
         when b.word ~ '^[0-9]' then b.word::integer
@@ -27,8 +31,8 @@ begin
         else array_position(names, b.word) - 1 + lowest
       end
       from unnest(array[
-        coalesce(part[1], lowest::text),
-        coalesce(part[2], case when part[3] is null then part[1] end, highest::text)])
+        coalesce(parts[1], lowest::text),
+        coalesce(parts[2], case when parts[3] is null then parts[1] end, highest::text)])
         with ordinality b(word, place)
       order by b.place);
     if (lowest <= bounds[1] and bounds[1] <= bounds[2] and bounds[2] <= highest) is not true then
@@ -36,7 +40,7 @@ begin
     end if;
 
     numbers := numbers
-      || array(select generate_series(bounds[1], bounds[2], coalesce(part[3]::integer, 1)));
+      || array(select generate_series(bounds[1], bounds[2], coalesce(parts[3]::integer, 1)));
   end loop;
   return numbers;
 end
@@ -60,7 +64,11 @@ begin
     return 'it needs five fields: minute, hour, day of month, month, day of week';
   end if;
 
-  days := case when fields[3] in ('L', '?') then '{1}' else {schema}.cron_numbers(fields[3], 1, 31) end;
+  -- Every month has a last day, so the first can stand for `L`.
+  days := case
+    when fields[3] in ('L', '?') then '{1}'
+    else {schema}.cron_numbers(fields[3], 1, 31)
+  end;
   months := {schema}.cron_numbers(fields[4], 1, 12,
     '{JAN,FEB,MAR,APR,MAY,JUN,JUL,AUG,SEP,OCT,NOV,DEC}');
 
@@ -69,10 +77,13 @@ begin
     when {schema}.cron_numbers(fields[2], 0, 23) is null then 'the hour must be from 0 to 23'
     when days is null then 'the day of month must be from 1 to 31, or L for the last'
     when months is null then 'the month must be from 1 to 12, or JAN to DEC'
+    -- `FRI#2` is the second Friday of the month, and `FRIL` the last. With `+` before the day of
+    -- week, both day fields must match.
     when fields[5] !~ '^(\?|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)(#[1-5]|L))$'
         and {schema}.cron_numbers(regexp_replace(fields[5], '^\+(?=\w)', ''), 0, 7, weekday_names)
           is null
       then 'the day of week must be from 0 to 7, or SUN to SAT'
+    -- The day of month must occur, unless a day of week can match instead.
     when (fields[5] in ('*', '?') or fields[5] like '+%')
         and not exists (select from unnest(days) d, unnest(months) m where d <= month_lengths[m])
       then 'none of these months has such a day'
@@ -96,9 +107,10 @@ begin
 end
 $$;
 
--- Returns whether a name is one of the IANA time zones, in any case, as engines read them. The colon
--- keeps PostgreSQL from taking it for an abbreviation or a POSIX rule. Its list of names takes too
--- long to read.
+-- Returns whether a name is an IANA time zone that engines know, in upper or lower case.
+--
+-- The name is tried out, because PostgreSQL's list of names takes too long to read. The colon keeps
+-- PostgreSQL from taking it for an abbreviation or a POSIX rule.
 create or replace function {schema}.is_time_zone(name text) returns boolean
   language plpgsql stable as $$
 begin
@@ -110,14 +122,15 @@ exception when invalid_parameter_value then
 end
 $$;
 
--- Returns when the clocks of a zone first show a time, or when they skip it. Engines place the ticks
--- of periodic jobs and schedules in the same way, whereas `at time zone` takes the later hour.
+-- Returns when the clocks of a zone first show a time, or when they skip it. Engines place the
+-- ticks of periodic jobs and schedules in the same way. `at time zone` differs: of an hour that
+-- occurs twice, it takes the later one.
 create or replace function {schema}.instant_of(local timestamp, zone_name text) returns timestamptz
   language plpgsql stable as $$
 declare
   zone text := ':' || zone_name;
   usual timestamptz := local at time zone zone;
-  -- This has the offset from before a change of the clocks.
+  -- The same time with the offset of a day earlier, from before any change of the clocks.
   earlier timestamptz := ((local - interval '24 hours') at time zone zone) + interval '24 hours';
   skipped interval;
 begin
@@ -127,6 +140,7 @@ begin
     return usual;
   end if;
 
+  -- The clocks skip this time, so the result is the minute at which they jump.
   skipped := (usual at time zone zone) - local;
   return (
     select min(t) from generate_series(date_trunc('minute', usual - skipped), usual, '1 minute') t

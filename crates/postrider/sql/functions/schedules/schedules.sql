@@ -6,10 +6,10 @@
 --   cron          null only for a schedule that was deleted while its tenant was arriving
 --   counts_from   when its times were changed, until an engine has computed the next tick
 --   due_at        when an engine next looks at it: at the change, and then at each tick
---   revision      raised by each change and tick. An engine's plan holds only for the revision that
---                 it has read, so each tick gets one job
+--   revision      raised by each change and tick. An engine's plan is valid only for the revision
+--                 that it has read, so each tick gets one job
 
--- Returns all names of a job kind, or just this one if there is no such kind.
+-- Returns all names of a job kind, the oldest first, or just this one if there is no such kind.
 create or replace function {schema}.names_of_kind(kind text) returns text[]
   language plpgsql stable as $$
 begin
@@ -51,20 +51,26 @@ declare
   stored {schema}.schedule;
   keeps_times boolean;
 begin
-  if not exists (select from {schema}.subscription s
-      where s.name = {schema}.current_name(set_schedule.kind) and s.source = 'enqueue'
-        and s.deleted_at is null and not {schema}.is_own(s.name)) then
+  if not exists (
+    select from {schema}.subscription s
+    where s.name = {schema}.current_name(set_schedule.kind) and s.source = 'enqueue'
+      and s.deleted_at is null and not {schema}.is_own(s.name))
+  then
     perform {schema}.refuse_kind(kind, null);
   end if;
 
   perform {schema}.check_text('key', key, 1024, null);
   perform {schema}.check_text('cron', cron, 255, null);
   perform {schema}.check_text('time_zone', time_zone, 128, null);
+
+  -- Checks the arguments and the tenant as `enqueue` does.
   perform {schema}.checked_due_at(
     arguments, null, null, null, null, tenant, key, null, null, null, null, null, null, at);
-  perform {schema}.refuse('PR002', 'cron',
-      format('cron: %s is not a cron expression such as "30 2 * * *": %s', to_json(cron), p.problem))
-    from {schema}.cron_problem(cron) p(problem) where p.problem is not null;
+
+  perform {schema}.refuse('PR002', 'cron', format(
+    'cron: %s is not a cron expression such as "30 2 * * *": %s', to_json(cron), p.problem))
+  from {schema}.cron_problem(cron) p(problem)
+  where p.problem is not null;
 
   if not {schema}.is_time_zone(time_zone) then
     perform {schema}.refuse('PR002', 'time_zone',
@@ -73,6 +79,8 @@ begin
     perform {schema}.refuse('PR002', 'catch_up', 'catch_up: must be skip, once or all');
   end if;
 
+  -- Locks the schedule, or else creates it. If another transaction has just created it, the next
+  -- round locks it. A schedule is stored under its kind's oldest name, which a rename keeps.
   loop
     stored := {schema}.lock_schedule(kind, key, tenant);
     exit when stored.id is not null;
@@ -125,7 +133,8 @@ begin
   stored := {schema}.lock_schedule(kind, key, tenant);
   delete from {schema}.schedule c where c.id = stored.id;
 
-  -- The schedule may still be on its way here. This row keeps the copy out.
+  -- If the tenant is arriving, the schedule may still be on its way here. This row without a `cron`
+  -- keeps the copy out.
   if {schema}.tenant_is_moving(tenant) and ({schema}.tenant_moving()).is_target then
     insert into {schema}.schedule (due_at, tenant, kind, key, time_zone, catch_up, arguments)
       values (now(), tenant, ({schema}.names_of_kind(kind))[1], key, 'UTC', 'skip', '{}')
@@ -160,8 +169,8 @@ end
 $$;
 
 -- Enqueues the jobs of an engine's plans, and stores the next ticks. A plan has the `id` and the
--- `revision` of its schedule, the `ticks` that get a job, the `next` tick and any `problem`. Returns
--- how many schedules have gone on, and how many jobs they have enqueued.
+-- `revision` of its schedule, the `ticks` that get a job, the `next` tick and any `problem`.
+-- Returns how many schedules have advanced, and how many jobs they have enqueued.
 create or replace function {schema}.fire_schedules(plans jsonb, at timestamptz,
   out advanced integer, out enqueued integer)
   language plpgsql security definer
@@ -169,10 +178,13 @@ create or replace function {schema}.fire_schedules(plans jsonb, at timestamptz,
 declare
   locked bigint[];
 begin
+  -- A writer locks `job` before it draws ids; see `enqueue`.
   lock table only {schema}.job in row exclusive mode;
 
+  -- A schedule that has changed since its plan was made, or is being changed, is left out.
   locked := array(
-    select c.id from jsonb_to_recordset(plans) p(id bigint, revision bigint)
+    select c.id
+    from jsonb_to_recordset(plans) p(id bigint, revision bigint)
     cross join lateral (
       select c.id from {schema}.schedule c where c.id = p.id and c.revision = p.revision
       for no key update skip locked) c);
@@ -188,6 +200,7 @@ begin
     select array(select unnest(locked) except select w.id from waiting w) into locked;
   end if;
 
+  -- The move is over, so the rows that kept copies out are no longer needed.
   delete from {schema}.schedule c where c.id = any(locked) and c.cron is null;
 
   with planned as materialized (
@@ -202,12 +215,18 @@ begin
         and s.source = 'enqueue' and s.deleted_at is null
       limit 1) s on true
     where p.id = any(locked)
-  ), ticked as materialized (
+  ),
+
+  -- Draws a job id for each tick, in the order of the ticks.
+  ticked as materialized (
     select t.*, nextval('{schema_in_literal}.job_id_seq') as job_id
     from (
-      select p.*, u.tick_at from planned p, unnest(p.ticks) u(tick_at)
-      where p.kind_id is not null order by u.tick_at, p.id) t
+      select p.*, u.tick_at
+      from planned p, unnest(p.ticks) u(tick_at)
+      where p.kind_id is not null
+      order by u.tick_at, p.id) t
   ),
+
   {add_jobs(
     source => ticked t,
     id => t.job_id,
@@ -222,20 +241,24 @@ begin
     tick_at => t.tick_at,
     lane_id => t.lane_id,
     place => case when t.in_order then t.job_id end)},
+
   moved as (
     update {schema}.schedule c
     set due_at = p.next, next_tick_at = p.next, counts_from = null, revision = c.revision + 1,
       last_tick_at = coalesce(latest.tick_at, c.last_tick_at),
       last_job_id = coalesce(latest.job_id, c.last_job_id),
-      problem = case when p.kind_id is null
-        then format('the kind %s is not declared, so its ticks are skipped', p.kind)
-        else p.problem end
+      problem = case
+        when p.kind_id is null
+          then format('the kind %s is not declared, so its ticks are skipped', p.kind)
+        else p.problem
+      end
     from planned p
     left join (
       select t.id, max(t.tick_at) as tick_at, max(t.job_id) as job_id from ticked t group by t.id
     ) latest on latest.id = p.id
     where c.id = p.id
   )
+
   select count(*) into enqueued from ticked;
 end
 $$;

@@ -1,13 +1,12 @@
 -- Records a verified request to a source, as an event of the type `incoming.SOURCE.TYPE`. Returns
 -- 'recorded' or 'duplicate', or null if the source is no longer at the `revision` that verified it.
 --
--- The sender's id claims a row of `record_key`, so a concurrent repeat waits for the first commit.
--- Unlike in `record`, the content may differ, since senders add retry counts. The event gets a
--- UUIDv7 of its own, which inboxes need. The relay declares a new type as internal.
+-- The event gets a UUIDv7 of its own, which inboxes need. The relay declares a new type as
+-- internal.
 --
 -- The listener has measured the body against the source's limit, which replaces `data_bytes_max`.
--- As PostgreSQL prints it, JSON may take twice that. Beyond, the listener tries again with the
--- bytes.
+-- JSON may take twice that as PostgreSQL prints it. If it takes more, it is refused, and the
+-- listener records the request as bytes instead.
 create or replace function {schema}.record_incoming(
   source text, revision uuid, sender_id bytea, type text, subject text, data jsonb, body bytea,
   content_type text, headers jsonb)
@@ -15,27 +14,37 @@ create or replace function {schema}.record_incoming(
 declare
   tenant text;
   body_bytes_max integer;
-  hash bytea := sha256(convert_to(source || ' ', 'UTF8') || sender_id);
+  sender_hash bytea := sha256(convert_to(source || ' ', 'UTF8') || sender_id);
   prefix text := 'incoming.' || source;
+  -- Whether the type has a backlog limit or a schema. Null if it is not declared.
   is_checked boolean;
   seq bigint;
   occurred_at timestamptz;
 begin
+  -- A limit above 4 MiB has a column of its own, and 4194303 stands for it in the settings.
   select s.tenant,
-    coalesce(case when s.settings -> 'body_bytes_max' = '4194303' then s.large_body_bytes_max end,
+    coalesce(
+      case when s.settings -> 'body_bytes_max' = '4194303' then s.large_body_bytes_max end,
       (s.settings ->> 'body_bytes_max')::integer)
-    into tenant, body_bytes_max
-    from {schema}.source s
-    where s.name = record_incoming.source and s.revision = record_incoming.revision;
+  into tenant, body_bytes_max
+  from {schema}.source s
+  where s.name = record_incoming.source and s.revision = record_incoming.revision;
   if not found then
     return null;
   end if;
 
   perform {schema}.refuse_moved_source(source) where tenant <> '';
+
   {draw_event_seq(variable => seq)};
   occurred_at := clock_timestamp();
-  if not {schema}.claim_record_key(overlay(left(encode(hash, 'hex'), 32) placing '8' from 13)::uuid,
-      hash, seq, occurred_at, null) then
+
+  -- The hash of the sender's id, as a UUIDv8, claims a row of `record_key`. So a concurrent repeat
+  -- waits for the first commit. The same hash stands for the content, which may differ because
+  -- senders add retry counts.
+  if not {schema}.claim_record_key(
+    overlay(left(encode(sender_hash, 'hex'), 32) placing '8' from 13)::uuid,
+    sender_hash, seq, occurred_at, null)
+  then
     return 'duplicate';
   end if;
 
@@ -43,6 +52,7 @@ begin
   select t.is_limited or t.rules is not null into is_checked from {schema}.event_type t
   where t.type = record_incoming.type;
   if not found then
+    -- A sender cannot create more than 1,000 types. `/` is the character after `.`.
     if (select count(*) from {schema}.event_type t
         where t.type > prefix || '.' and t.type < prefix || '/') >= 1000 then
       type := prefix || '.other';
@@ -54,6 +64,7 @@ begin
   data := case when body is null then coalesce(data, '{}') end;
   perform {schema}.check_large_event(subject, data, null, tenant, null, body, content_type,
     2 * coalesce(body_bytes_max, 0), null);
+
   if is_checked then
     perform {schema}.check_unfit(type, data, null);
   end if;
@@ -62,11 +73,12 @@ begin
     perform {schema}.check_backlog(type, tenant, seq, null);
   end if;
 
-  insert into {schema}.event as e (seq, occurred_at, id, tenant, type, subject, key, data, body,
-    content_type, headers)
-    values (seq, occurred_at, {schema}.event_id(occurred_at), tenant, record_incoming.type,
-      record_incoming.subject, record_incoming.subject, record_incoming.data, record_incoming.body,
-      record_incoming.content_type, record_incoming.headers);
+  insert into {schema}.event as e
+    (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
+  values (
+    seq, occurred_at, {schema}.event_id(occurred_at), tenant, record_incoming.type,
+    record_incoming.subject, record_incoming.subject, record_incoming.data, record_incoming.body,
+    record_incoming.content_type, record_incoming.headers);
 
   insert into {schema}.owed as o (seq, occurred_at) values (seq, occurred_at);
   perform {schema}.wake_relay('owed');

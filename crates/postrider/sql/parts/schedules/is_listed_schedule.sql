@@ -1,4 +1,4 @@
--- Decides whether a list has a schedule.
+-- Decides whether a schedule belongs on a page of the list. One without a `cron` is deleted.
 --
 -- Takes:
 --   {schedule}  the alias of its row

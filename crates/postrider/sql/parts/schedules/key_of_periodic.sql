@@ -1,5 +1,5 @@
--- The key of a periodic job's jobs, which is its name. One that was renamed with its kind keeps the
--- first name, so that its jobs stay in their lane.
+-- The key of the jobs that a periodic job enqueues, which is its name. A periodic job that was
+-- renamed with its kind keeps the first name, so that its jobs stay in their lane.
 --
 -- Takes:
 --   {periodic}  the alias of a row of `periodic`

@@ -18,7 +18,8 @@ with scanned as materialized (
   limit :jobs_max
 ),
 
--- Notes in the replay's own list which of its jobs are cancelled.
+-- Notes in `replay_job` which jobs are cancelled, so that their events count as missed. `+ 0` rules
+-- out the index on `replay_id`, as in `replay_backlog`.
 noted as (
   update {schema}.replay_job m
   set is_cancelled = true

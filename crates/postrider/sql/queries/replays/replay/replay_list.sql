@@ -7,6 +7,9 @@
 --   :only_unfinished  boolean
 --   :rows_max         bigint
 --
+-- `remaining_ms` extrapolates from the jobs that were done since `measured_since`. `waits_for` says
+-- why a running replay does not advance, or is null.
+--
 -- Indexes: replay_pkey, or replay_unfinished. No row: none matches.
 select r.id, s.name as subscription, r.is_backfill, r.since, r.since_seq, r.until, r.globs, r.key,
   r.tenant, r.missed_only, r.rate, r.backlog_max, r.events, r.jobs, r.jobs - r.backlog as done,
@@ -18,36 +21,37 @@ select r.id, s.name as subscription, r.is_backfill, r.since, r.since_seq, r.unti
     when r.phase = 'counting' then r.phase
     else 'running'
   end as state,
-  x.skipped,
+  derived.skipped,
   case
-    when x.is_running and r.advanced_at > m.at - interval '1 minute'
+    when derived.is_running and r.advanced_at > moment.at - interval '1 minute'
       then (
-        extract(epoch from m.at - r.measured_since) * 1000 * greatest(
-          0, r.events - x.skipped - r.jobs + r.backlog)
-        / nullif(r.jobs - r.backlog - r.measured_after, 0))::bigint
+        extract(epoch from moment.at - r.measured_since) * 1000
+          * greatest(0, r.events - derived.skipped - r.jobs + r.backlog)
+          / nullif(r.jobs - r.backlog - r.measured_after, 0))::bigint
   end as remaining_ms,
   case
-    when not x.is_running then null
+    when not derived.is_running then null
     when r.last_error is not null then 'retry'
-    when r.due_at < m.at - interval '10 seconds'
+    when r.due_at < moment.at - interval '10 seconds'
       or not exists (
         select from {schema}.session o
         where o.ended_at is null and o.expires_at > now() and o.runs_relay)
       then 'engine'
-    when r.advanced_at > m.at - interval '5 seconds' then null
+    when r.advanced_at > moment.at - interval '5 seconds' then null
     when r.is_backfill and r.after_seq >= r.last_seq then 'fanout'
     when r.stuck > 0 then 'keys'
     when r.backlog > 0 then 'jobs'
   end as waits_for
 from {schema}.replay r
 join {schema}.subscription s on s.id = r.subscription_id
-cross join (select {now} as at) m
+cross join (select {now} as at) moment
 cross join lateral (
   select num_nonnulls(r.finished_at, r.paused_at, s.deleted_at) = 0 as is_running,
+    -- The events that were counted, but no longer matched when their turn came.
     case
       when r.phase in ('finishing', 'completed') then greatest(0, r.events - r.jobs)
       else 0
-    end as skipped) x
+    end as skipped) derived
 where (:id is null or r.id = :id)
   and (:subscription is null or s.name = :subscription and s.deleted_at is null)
   and (:below_id is null or r.id < :below_id)

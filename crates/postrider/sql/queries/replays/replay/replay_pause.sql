@@ -1,4 +1,4 @@
--- Pauses or resumes a replay.
+-- Pauses or resumes a replay. The measurement of its speed starts again.
 --
 -- Parameters:
 --   :id     bigint

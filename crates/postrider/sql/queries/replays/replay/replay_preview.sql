@@ -1,6 +1,8 @@
--- Counts one chunk of a replay's events without storing anything. If times do not follow sequence
--- numbers, it reads many partitions of {schema}.event and {schema}.fanout (naming them here makes
--- the store wait for a slot).
+-- Counts one chunk of a replay's events without storing anything.
+--
+-- If the times of events are not in the order of their seqs, it reads many partitions of
+-- {schema}.event and {schema}.fanout. This comment names them, because the store then makes the
+-- statement wait for a share of the lock table.
 --
 -- Parameters:
 --   :replay  jsonb  the columns of `replay` that the caller sets, or the last chunk's `state`

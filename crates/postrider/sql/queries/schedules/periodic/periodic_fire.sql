@@ -9,7 +9,7 @@
 --
 -- Indexes: periodic_pkey, subscription_name_is_unique.
 -- Always one row: `fired`, `no_kind` (the kind is deleted and the ticks are skipped) or `taken`
--- (another process was faster, or the schedule is paused or has just been renamed).
+-- (another process was faster, or the periodic job is paused or has just been renamed).
 with due as materialized (
   select p.*
   from {schema}.periodic p
@@ -61,7 +61,7 @@ marked as (
   lane_id => k.lane_id,
   place => case when k.in_order then t.job_id end)},
 
--- Advances the schedule. A new job resets the result of the last one.
+-- Advances the periodic job. A new job resets the result of the last one.
 moved as (
   update {schema}.periodic p
   set next_due_at = :next_due_at,

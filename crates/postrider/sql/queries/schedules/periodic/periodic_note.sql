@@ -1,4 +1,4 @@
--- Copies the result of each schedule's latest job before retention removes it.
+-- Copies the result of each periodic job's latest job, before retention removes it.
 --
 -- Scans periodic, which is small. Index: job_history's primary key, one probe per row.
 update {schema}.periodic p
@@ -12,5 +12,6 @@ cross join lateral (
 where p.id = q.id
   and q.last_state is null
   and q.last_job_id is not null
+  -- `p` may have changed while the update waited for its lock.
   and p.last_state is null
   and p.last_job_id = q.last_job_id

@@ -6,8 +6,9 @@
 -- No row: not found.
 update {schema}.periodic p
 set paused_at = case
-  -- The app lifts a pause that still has the time at which `pause_dropped` began it.
-  when p.name in (select d.name from {schema}.dropped_declarations() d where d.is_paused)
+  -- A pause that an app began by dropping the declaration gets a new time. The app lifts only a
+  -- pause that still has its own time, so this one then stays.
+  when {is_paused_by_app(periodic => p)}
     then clock_timestamp()
   else coalesce(p.paused_at, clock_timestamp())
 end

@@ -1,4 +1,4 @@
--- Resumes a periodic job and skips the ticks of the pause; a job that is not paused keeps its next
+-- Resumes a periodic job, and skips the ticks of the pause. One that is not paused keeps its next
 -- tick.
 --
 -- Parameters:

@@ -32,7 +32,7 @@ with wanted as materialized (
   lane_id => w.lane_id,
   place => case when w.in_order then w.job_id end)},
 
--- Makes the new job the schedule's last one.
+-- Makes the new job the periodic job's latest.
 noted as (
   update {schema}.periodic p
   set last_job_id = j.id, last_state = null, last_finished_at = null, last_error = null

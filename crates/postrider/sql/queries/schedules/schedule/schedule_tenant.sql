@@ -1,4 +1,4 @@
--- Reads whose a schedule is.
+-- Reads the tenant of a schedule.
 --
 -- Parameters:
 --   :id  bigint

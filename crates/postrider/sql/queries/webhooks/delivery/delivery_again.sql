@@ -15,12 +15,16 @@
 --   :only_seq        bigint       a single event, or null
 --
 -- Indexes: event_is_one, an_event_is_fanned_out_once, job_history_of_endpoint, job_of_endpoint.
--- Always one row: the number of events scanned, the last of them, the number sent, the number of
--- those whose completed delivery, if they had one, may have expired, and the number of those that
--- are older than the endpoint and have no delivery on record.
+-- Always one row:
+--
+--   looked_at, last_seq  the number of events scanned, and the last of them
+--   meant                the number of events to send
+--   unverified           those of them whose completed delivery, if they had one, may have expired
+--   before_creation      those that are older than the endpoint and have no delivery on record
+--   replaced             nothing: it only calls `replace_deliveries`
 with
--- The endpoint's lane, and what it subscribes to. A range of events gets the lowest priority, so
--- that live deliveries go first, as in a replay.
+-- The endpoint's lane, and what it subscribes to. `id` is that of the subscription that has all
+-- deliveries. A range of events gets the lowest priority, so that live deliveries go first.
 stage as materialized (
   select d.id, n.tenant, n.subject_patterns, n.filter, n.created_at,
     case when :only_seq is null then 4 else d.priority end as priority,
@@ -56,25 +60,27 @@ scanned as materialized (
 
 -- The events in these bounds that match the endpoint and are to be sent again.
 wanted as materialized (
-  select e.seq, e.occurred_at, s.id, s.priority, s.tenant, s.lane_id,
+  select e.seq, e.occurred_at, target.id, target.priority, target.tenant, target.lane_id,
     row_number() over (order by e.seq) - 1 as jobs_before,
     :which <> 'all'
-      and greatest(e.fanned_out_at, h.ended_at)
+      and greatest(e.fanned_out_at, past.ended_at)
         < {now} - (select t.completed_retention from {schema}.setting t) as is_unverified,
-    e.occurred_at < s.created_at and h.ended_at is null as is_before_creation,
-    h.discarded_ids
-  from stage s
-  cross join scanned r
+    e.occurred_at < target.created_at and past.ended_at is null as is_before_creation,
+    past.discarded_ids
+  from stage target
+  cross join scanned bounds
   cross join lateral (
     select *
     from {schema}.past_events(
-      r.first_seq - 1, r.last_seq, r.since, r.until, s.types, s.tenant, s.filter
+      bounds.first_seq - 1, bounds.last_seq, bounds.since, bounds.until,
+      target.types, target.tenant, target.filter
     ) p
-    where s.subject_patterns is null or p.subject like any (s.subject_patterns)
+    where target.subject_patterns is null or p.subject like any (target.subject_patterns)
     offset 0
   ) e
+  -- The event's finished deliveries. `is_delivered` is null if there is none.
   cross join lateral (
-    -- A replaced delivery outlasts the record of the one that has replaced it.
+    -- A replaced delivery does not count, because it outlasts the record of its replacement.
     select bool_or(h.state = 'completed')
         filter (where h.ended_because is distinct from 'replaced') as is_delivered,
       max(h.finished_at) as ended_at,
@@ -82,16 +88,18 @@ wanted as materialized (
     from {schema}.job_history h
     where h.key = :endpoint_id::text
       and h.event_seq = e.seq
-      and h.subscription_id = s.id
-  ) h
+      and h.subscription_id = target.id
+  ) past
   where e.verdict is null
     and (
       :which = 'all'
-      or not coalesce(h.is_delivered, :which = 'discarded')
+      -- No delivery has completed, and none is unfinished. An event without any finished delivery
+      -- is sent for 'missing', but not for 'discarded'.
+      or not coalesce(past.is_delivered, :which = 'discarded')
         and (
           select true
           from {schema}.job j
-          where j.lane_id = s.lane_id
+          where j.lane_id = target.lane_id
             and j.event_seq = e.seq
             and j.key = :endpoint_id::text
           order by j.event_seq, j.id limit 1
@@ -99,7 +107,7 @@ wanted as materialized (
     )
 ),
 
--- One call, for the first of the jobs, is enough for the endpoint's lane.
+-- One wake-up, for the first of the jobs, is enough for the endpoint's lane.
 {add_jobs(
   source => wanted w where not :dry_run,
   subscription_id => w.id,
@@ -114,7 +122,7 @@ wanted as materialized (
   lane_id => w.lane_id,
   call_at => min(j.due_at) over ())}
 
-select r.events as looked_at, r.last_seq,
+select bounds.events as looked_at, bounds.last_seq,
   (select count(*) from wanted) as meant,
   (select count(*) from wanted where is_unverified) as unverified,
   (select count(*) from wanted where is_before_creation) as before_creation,
@@ -124,4 +132,4 @@ select r.events as looked_at, r.last_seq,
     where not :dry_run
     having count(*) > 0
   ) as replaced
-from scanned r
+from scanned bounds

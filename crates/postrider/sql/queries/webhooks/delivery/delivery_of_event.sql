@@ -13,14 +13,14 @@ with stage as materialized (
   where s.name = 'webhook.delivery' and s.deleted_at is null
 )
 
-select n.id, n.url, n.disabled_at is not null as is_disabled, d.id as job_id, d.state
+select n.id, n.url, n.disabled_at is not null as is_disabled, delivery.id as job_id, delivery.state
 from {schema}.event e
 join lateral (
   select distinct n.id, n.url, n.disabled_at
-  from {schema}.endpoint_type m
-  join {schema}.endpoint_glob g on g.tenant = e.tenant and g.glob = m.glob
+  from {schema}.endpoint_type matching
+  join {schema}.endpoint_glob g on g.tenant = e.tenant and g.glob = matching.glob
   join {schema}.endpoint n on n.id = g.endpoint_id
-  where m.type = e.type
+  where matching.type = e.type
   order by n.id desc limit :limit
 ) n on true
 left join lateral (
@@ -42,6 +42,6 @@ left join lateral (
       and h.subscription_id = (select id from stage)
   ) w
   order by w.id desc limit 1
-) d on true
+) delivery on true
 where e.seq = :seq and e.occurred_at = :occurred_at
 order by n.id desc

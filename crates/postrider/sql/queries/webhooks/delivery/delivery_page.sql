@@ -62,8 +62,8 @@ select p.id, p.event_seq, e.id as event_id, e.type as event_type, e.subject,
     else p.state::text
   end as shown,
   p.origin::text as origin, p.attempt, p.due_at, p.started_at, p.finished_at, p.last_error,
-  (r.report ->> 'status')::integer as status,
-  (r.report ->> 'took_ms')::bigint as took_ms
+  (latest.report ->> 'status')::integer as status,
+  (latest.report ->> 'took_ms')::bigint as took_ms
 from page p
 cross join lateral (
   -- A failed delivery's report is stored with its last attempt.
@@ -76,7 +76,7 @@ cross join lateral (
       order by a.finished_at desc limit 1
     )
   ) as report
-) r
+) latest
 left join lateral (
   select v.id, v.type, v.subject
   from {schema}.event_at(p.event_seq, p.event_occurred_at) v

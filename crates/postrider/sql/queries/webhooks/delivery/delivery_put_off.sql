@@ -1,6 +1,6 @@
--- Reads a delivery's age in microseconds, counted from its last manual retry if it had one, and how
--- often (up to 100) its receiver postponed it. Only snoozes with a report count, because only an
--- attempt that sent a request has one.
+-- Reads a delivery's age in microseconds, and how often its receiver has postponed it, up to 100.
+-- The age counts from its first attempt, or from the first after its last discard if it was
+-- retried. Only snoozes with a report count, because only an attempt that sent a request has one.
 --
 -- Parameters:
 --   :job_id  bigint

@@ -1,6 +1,6 @@
--- Deletes an endpoint and its secrets. Clears its lane's limits and hold, so that the lane is
--- deleted once it is empty. Must follow endpoint_lock in the same transaction, or it might miss the
--- lane.
+-- Deletes an endpoint and its secrets. Clears its lane's limits and releases the lane, so that it
+-- is deleted once it is empty. Must come after `endpoint_lock` in the same transaction, or it might
+-- miss the lane.
 --
 -- Parameters:
 --   :id      bigint
@@ -11,7 +11,9 @@ with gone as (
   delete from {schema}.endpoint n
   where n.id = :id and (:tenant is null or n.tenant = :tenant)
   returning n.id, n.tenant
-), freed as (
+),
+
+freed as (
   update {schema}.lane l
   set running_max = null,
     rate_jobs = null,
@@ -29,5 +31,6 @@ with gone as (
   join {schema}.subscription s on s.name = 'webhook.delivery' and s.deleted_at is null
   where l.id = {schema}.lane_of(s.id, s.lane_by, g.tenant, g.id::text, false)
 )
+
 select g.id
 from gone g

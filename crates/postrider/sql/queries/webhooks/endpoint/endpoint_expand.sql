@@ -46,16 +46,17 @@ taken as materialized (
   limit :events_max
 ),
 
--- Skips a job that changed after this statement's snapshot. The lock gets the job's newest version,
--- but its progress is read from the snapshot, so another process's deliveries would be repeated.
+-- Skips a job that changed after this statement's snapshot. The lock gets the job's newest row
+-- version, but its progress is read from the snapshot, so another process's deliveries would be
+-- repeated.
 picked as materialized (
   select t.*
   from taken t
   cross join lateral (select j.id from {schema}.job j where j.ctid = t.address limit 1) j
 ),
 
--- Each job's event, and the last endpoint that an earlier run has served.
-fact as materialized (
+-- Each job's event, and the last endpoint that an earlier execution has served.
+with_event as materialized (
   select p.*, e.tenant, e.type, e.subject,
     coalesce(x.after_endpoint_id, 0) as after_id,
     case when pg_column_size(e.data) > 65536 then e.data end as large_data
@@ -69,7 +70,7 @@ found as materialized (
   select f.id as stage_job_id, f.event_seq, f.event_occurred_at, f.priority, f.origin, f.tenant,
     n.id as endpoint_id, n.filter,
     row_number() over (partition by f.id order by n.id) as nth
-  from fact f
+  from with_event f
   cross join lateral (
     select distinct on (n.id) n.id, n.filter
     from {schema}.endpoint_type t
@@ -96,7 +97,7 @@ reduced as materialized (
       f.large_data,
       array(select w.filter from found w where w.stage_job_id = f.id and w.filter is not null)
     ) as data
-  from fact f
+  from with_event f
   where f.large_data is not null
 ),
 
@@ -186,11 +187,11 @@ moved_on as (
 -- Deletes the saved progress of the jobs that are complete.
 progress_deleted as (
   delete from {schema}.endpoint_fanout x
-  where x.job_id = any(array(select f.id from fact f where f.after_id > 0))
+  where x.job_id = any(array(select f.id from with_event f where f.after_id > 0))
     and x.job_id not in (select stage_job_id from cut)
 ),
 
--- Moves the complete fan-out jobs to the history, together with `kept`.
+-- `gone` and `kept` move the fan-out jobs that are complete to the history.
 gone as (
   delete from {schema}.job j
   where j.id = any(

@@ -1,15 +1,15 @@
 -- Reads an endpoint's failures, the number of its waiting deliveries, and when the first of them
--- may start.
+-- may start. That time is null if none waits, or if only an operator can let them start.
 --
 -- Parameters:
 --   :id         bigint
 --   :count_max  bigint  where the count stops; it is higher if there are more
 --
 -- Indexes: endpoint_pkey, lane_pkey, job_due_in_lane. No row: no such endpoint.
-select n.failures, w.waiting,
+select n.failures, backlog.waiting,
   case
-    when w.waiting > 0 and s.paused_at is null and q.paused_at is null
-      then nullif(greatest(w.due_at, l.held_until, l.token_at), 'infinity')
+    when backlog.waiting > 0 and s.paused_at is null and q.paused_at is null
+      then nullif(greatest(backlog.due_at, l.held_until, l.token_at), 'infinity')
   end as next_attempt_at
 from {schema}.endpoint n
 left join {schema}.subscription s on s.name = 'webhook.delivery' and s.deleted_at is null
@@ -17,19 +17,19 @@ left join {schema}.queue q on q.name = s.queue collate "C"
 cross join lateral (
   select {schema}.lane_of(s.id, s.lane_by, n.tenant, n.id::text, false) as id
   offset 0
-) own
-left join lateral (select * from {schema}.lane l where l.id = own.id limit 1) l on true
+) own_lane
+left join lateral (select * from {schema}.lane l where l.id = own_lane.id limit 1) l on true
 cross join lateral (
   select count(*) as waiting, min(j.due_at) as due_at
   from generate_series(1, 4) p(priority)
   cross join lateral (
     select j.due_at
     from {schema}.job j
-    where j.lane_id = own.id
+    where j.lane_id = own_lane.id
       and j.place is null
       and j.priority = p.priority
       and j.state = 'pending'
     order by j.due_at, j.id limit :count_max + 1
   ) j
-) w
+) backlog
 where n.id = :id

@@ -9,6 +9,7 @@
 -- Indexes: endpoint_of_tenant, endpoint_pkey, endpoint_secret_of_endpoint.
 select n.*, n.filter::text as filter_text, s.public_key,
   o.expires_at as old_secret_expires_at,
+  -- The lane of an endpoint is held from its fifth failure in a row.
   n.failures >= 5 and n.disabled_at is null as is_held,
   (to_jsonb(n) - 'headers_sealed') || coalesce(n.style, jsonb_build_object()) as as_json
 from {schema}.endpoint n

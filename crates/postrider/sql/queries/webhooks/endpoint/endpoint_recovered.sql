@@ -24,7 +24,7 @@ where n.id = :id
     ) l
     where s.id = :kind_id
       and l.held = 'failing'
-      -- Version 0.3.0 says so only in words.
+      -- Version 0.3.0 tells a requested wait only by the text of the reason.
       and coalesce(l.is_hold_requested, l.held_reason like '% with Retry-After')
       and l.held_until > {now}
   )

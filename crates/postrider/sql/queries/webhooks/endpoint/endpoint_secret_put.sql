@@ -15,21 +15,21 @@ with moment as materialized (
 ),
 
 -- Deletes the older secrets that have expired, or all of them if there is no overlap.
-over as (
+deleted as (
   delete from {schema}.endpoint_secret s
   where s.endpoint_id = :endpoint_id
     and s.expires_at <= case when :overlap_us = 0 then 'infinity' else (select at from moment) end
 ),
 
-old as (
+previous as (
   update {schema}.endpoint_secret s
   set expires_at = (select at from moment) + :overlap_us * interval '1 microsecond'
   where s.endpoint_id = :endpoint_id and s.expires_at is null
   returning s.id
 )
 
--- Counting `old` makes its update run first, because only one secret may be current.
+-- Counting `previous` makes its update run first, because only one secret may be current.
 insert into {schema}.endpoint_secret (id, endpoint_id, key_id, sealed, public_key, created_at)
 select :secret_id, :endpoint_id, :key_id, :sealed, :public_key, (select at from moment)
-where (select count(*) from old) >= 0
+where (select count(*) from previous) >= 0
 returning id

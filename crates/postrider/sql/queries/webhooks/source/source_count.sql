@@ -1,4 +1,5 @@
--- Adds to the outcomes of sources. A count starts again after a week without such a request.
+-- Adds requests to the counts of sources by outcome. A count starts again after a week without a
+-- request of that outcome.
 --
 -- Parameters:
 --   :outcomes  jsonb  an array of objects, whose `age` is that of the last request in seconds

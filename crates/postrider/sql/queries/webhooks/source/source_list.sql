@@ -1,10 +1,11 @@
--- Sources by name, with the outcomes of the last week. `refusal` is the latest that still matters.
+-- Lists sources by name, with the outcomes of the last week. `refusal` is the reason of the latest
+-- refused request that still matters.
 --
 -- Parameters:
 --   :name  text  null for all
 --
 -- Indexes: the primary keys.
-select s.name, s.created_at, a.outcomes,
+select s.name, s.created_at, week.outcomes,
   -- 4194303 stands in for a limit above 4 MiB.
   case
     when s.settings -> 'body_bytes_max' = '4194303' and s.large_body_bytes_max is not null
@@ -21,13 +22,13 @@ select s.name, s.created_at, a.outcomes,
      and o.last_at > greatest(s.updated_at, now() - interval '1 day')
      and case
        -- Scanners cause these refusals too, so they count only while nothing gets through.
-       when o.outcome in ('incomplete', 'unsigned') then a.accepted_at is null
+       when o.outcome in ('incomplete', 'unsigned') then week.accepted_at is null
        -- These refusals count for an hour, because one accepted request does not prove that they
        -- have ended.
        when o.outcome in ('invalid', 'over_rate', 'too_large', 'unsupported_encoding')
          and o.last_at > now() - interval '1 hour'
          then true
-       else o.last_at > coalesce(a.accepted_at, '-infinity')
+       else o.last_at > coalesce(week.accepted_at, '-infinity')
      end
    order by o.last_at desc limit 1) as refusal
 from {schema}.source s
@@ -35,6 +36,6 @@ cross join lateral (
   select coalesce(jsonb_agg(o order by o.last_at desc), '[]') as outcomes,
     max(o.last_at) filter (where o.outcome in ('duplicate', 'recorded')) as accepted_at
   from {schema}.source_outcome o
-  where o.source = s.name and o.last_at > now() - interval '7 days') a
+  where o.source = s.name and o.last_at > now() - interval '7 days') week
 where :name is null or s.name = :name
 order by s.name

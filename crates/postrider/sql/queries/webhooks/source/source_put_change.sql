@@ -10,7 +10,7 @@
 --
 -- Index: source_pkey. No row: it was changed or deleted meanwhile.
 with large as (
-  -- The settings get a stand-in for a body limit above 4 MiB, as the releases store it.
+  -- A body limit above 4 MiB has a column of its own, and 4194303 stands for it in the settings.
   select (:settings -> 'body_bytes_max')::integer as bytes
   where (:settings -> 'body_bytes_max')::integer > 4194304
 )
