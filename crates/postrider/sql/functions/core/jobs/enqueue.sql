@@ -137,7 +137,8 @@ begin
   -- Draws the key outside the insert, where a volatile function would add a step to the plan.
   new_idempotency_key := gen_random_uuid();
 
-  -- The lane is woken by a statement of its own, so that a job without a lane does not pay for it.
+  -- Inserts the job. Its lane is woken by a second statement, so that a job without a lane does not
+  -- pay for it.
   {insert_jobs(
     source => (select) one_row,
     id => enqueue.job_id,
@@ -176,7 +177,7 @@ begin
     end if;
   end if;
 
-  -- This is `wake_relay`, inline. A job that is due later is found by polling.
+  -- Wakes the relay as `wake_relay` does, but inline. A job that is due later is found by polling.
   if due <= at and current_setting('postrider.wake', true) is distinct from 'off'
      and not pg_try_advisory_xact_lock_shared({bell_key})
      and pg_notification_queue_usage() < 0.5 then

@@ -4,8 +4,8 @@
 -- A *series* is several consecutive jobs of a key that one consumer takes together. The parameter
 -- `takes_runs` says whether a claim may take series. Otherwise it takes one job of each key.
 --
--- A key is named by the id of its key's lane. A claim wants up to `most` jobs, and accepts
--- `surplus` more if it can then take its first row whole.
+-- In the arrays, the id of a key's lane stands for the key. A claim wants up to `most` jobs, and
+-- accepts `surplus` more if it can then take its first row whole.
 --
 -- The cursors must scan their index and stop early, also if the table was analyzed while it was
 -- empty. Their functions therefore turn sorting off.
@@ -50,8 +50,7 @@ declare
   row_keys bigint[];
 begin
   for head_row in pending loop
-    -- The head ends only at a row that is placed after its first job, which could not start
-    -- otherwise.
+    -- The head must reach a row that is placed after its first job, or that job could not start.
     if head_row.place > first_seq
       and (jobs >= jobs_min or stops_short and jobs + head_row.size > jobs_min)
     then
@@ -164,8 +163,7 @@ begin
     from {schema}.running_keys_of(running) k;
   end if;
 
-  -- Other claims read at least 100 jobs, so that they can judge the keys. An owner judges none
-  -- here.
+  -- A claim reads at least 100 jobs to judge their keys, unless it is for an owner.
   head := {schema}.lock_head(
     {schema}.shared_lane(subscription), case when is_owner then most else greatest(most, 100) end,
     is_owner, at);
@@ -348,7 +346,7 @@ begin
     row_ids := row_ids || locked.id;
     has_failed := has_failed or candidate.has_failed;
 
-    -- Of a batch, only the jobs are taken that no other row may have to precede. `width_bucket`
+    -- A batch is cut before the first job that another row may have to precede. `width_bucket`
     -- counts the seqs up to a value.
     jobs_taken := greatest(1, least(room, coalesce(locked.batch_size, 1),
       width_bucket(least(before_seq, candidate.next_place) - 1, (locked.batch).seqs)));

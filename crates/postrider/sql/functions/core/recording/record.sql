@@ -29,9 +29,9 @@ declare
   earlier_xid xid8 := pg_current_xact_id_if_assigned();
   outer_setting text;
 begin
-  -- Validates the fields. A typical event passes the first test, which calls no function because
-  -- the planner inlines them. Each transaction sets up the whole of every expression that it
-  -- reaches, so the optional fields have tests of their own.
+  -- Validates the fields. A typical event passes the first test, whose helper functions the planner
+  -- inlines. Each transaction sets up the whole of every expression that it reaches, so the
+  -- optional fields have tests of their own.
   if (body is null and content_type is null and {schema}.is_name(subject, 1024)
       and not starts_with(type, 'postrider.') and {schema}.is_short(data)) is not true then
     data := {schema}.checked_data(type, subject, data, key, tenant, headers, body, content_type,

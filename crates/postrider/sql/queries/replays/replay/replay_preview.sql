@@ -1,8 +1,8 @@
 -- Counts one chunk of a replay's events without storing anything.
 --
 -- If the times of events are not in the order of their seqs, it reads many partitions of
--- {schema}.event and {schema}.fanout. This comment names them, because the store then makes the
--- statement wait for a share of the lock table.
+-- {schema}.event and {schema}.fanout and must wait for a share of the lock table. The store learns
+-- that from those two names in this comment.
 --
 -- Parameters:
 --   :replay  jsonb  the columns of `replay` that the caller sets, or the last chunk's `state`

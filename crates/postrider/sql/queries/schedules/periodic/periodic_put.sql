@@ -1,6 +1,6 @@
--- Declares a periodic job. Has no effect if its app version is lower than the stored one, or if the
--- arguments exceed the size limit. The next tick changes only with the cron expression or time
--- zone.
+-- Declares a periodic job. Has no effect if the declaration's version is lower than the stored one,
+-- or if the arguments exceed the size limit. The next tick changes only with the cron expression or
+-- time zone.
 --
 -- Parameters:
 --   :name          text
@@ -11,11 +11,11 @@
 --   :priority      smallint     null for that of the kind
 --   :catch_up      text         what happens to missed ticks
 --   :catch_up_max  integer      the most ticks to catch up
---   :version       integer      the app version
+--   :version       integer      the declaration's version
 --   :next_due_at   timestamptz  the next tick
 --
--- Always one row: the app version that was stored before, whether the kind is declared, whether
--- anything changed, and the size and size limit of the arguments.
+-- Always one row: the declaration's version that was stored before, whether the kind is declared,
+-- whether anything changed, and the size and size limit of the arguments.
 with given as materialized (
   -- Measures the arguments as `enqueue` does, with all digits of numbers written out.
   select octet_length(:arguments::text) as bytes, s.data_bytes_max as bytes_max

@@ -78,7 +78,7 @@ wanted as materialized (
     where target.subject_patterns is null or p.subject like any (target.subject_patterns)
     offset 0
   ) e
-  -- The event's finished deliveries. `is_delivered` is null if there is none.
+  -- The event's finished deliveries. `is_delivered` is null if none counts.
   cross join lateral (
     -- A replaced delivery does not count, because it outlasts the record of its replacement.
     select bool_or(h.state = 'completed')
