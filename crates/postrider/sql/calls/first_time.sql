@@ -1,4 +1,4 @@
--- Marks an event in a consumer's inbox.
+-- Notes in a consumer's inbox that the consumer has applied an event.
 --
 -- Parameters:
 --   :consumer     text
@@ -6,5 +6,5 @@
 --   :occurred_at  text  or null if the id has the time
 --   :replay       text  or null
 --
--- Returns whether the mark is new, as `true` or `false`.
+-- Returns `true` if the inbox did not have the event yet, and otherwise `false`.
 select {schema}.first_time(:consumer, :event_id, :occurred_at::timestamptz, :replay)::text

@@ -1,9 +1,9 @@
--- Returns the next of a tenant's schedules as a JSON array.
+-- Returns a page of a tenant's schedules as a JSON array. Each element also names the tenant.
 --
 -- Parameters:
 --   :tenant  text
 --   :kind    text  or null for all
---   :after   text  an id
+--   :after   text  the page starts after the schedule with this id
 select coalesce(jsonb_agg(to_jsonb(c) || to_jsonb(t) order by c.id), '[]')::text
 from (select :tenant::text as tenant) t,
   {schema}.list_schedules(t.tenant, :kind, null, :after::bigint) c

@@ -1,4 +1,4 @@
--- Lets the coordinator route calls to the shards of a table.
+-- Lets the coordinator route function calls to the shards of a table.
 --
 -- Parameters:
 --   :table  text  or null to choose one

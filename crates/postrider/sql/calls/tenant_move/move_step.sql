@@ -1,4 +1,4 @@
--- Runs one step of a move. The store fills in its name.
+-- Runs one step of a move. The store fills in the step's name.
 --
 -- Parameters:
 --   :input  text  JSON

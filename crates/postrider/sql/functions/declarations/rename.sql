@@ -1,10 +1,11 @@
 -- Renames subscriptions and job kinds.
 --
--- Jobs, lanes and routes have the id, so they stay. A former name goes on standing for its
--- subscription, because older code still declares, enqueues and pulls under it. The first name
--- also stays in idempotency keys and portable unique keys.
+-- Jobs, lanes and routes refer to a subscription by its id, so a rename does not touch them. A
+-- former name remains a name of its subscription, because older code still declares, enqueues and
+-- pulls under it. Idempotency keys and portable unique keys are always made from the first name.
 
--- Refuses a second subscription under a former name, which would get each event once more.
+-- A trigger on `subscription`. Refuses a new subscription under the former name of another, because
+-- each event would then be delivered twice.
 create or replace function {schema}.reserve_former_names() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
@@ -19,14 +20,16 @@ begin
 end
 $$;
 
--- Renames a subscription in all that names it. Its `settings` must be sealed under the new name.
--- The caller holds the routing lock, and has checked that the name is free.
+-- Renames a subscription, in its own row and in every table that refers to it by name. `settings`
+-- are its sink's settings, sealed under the new name. The caller holds the routing lock, and has
+-- checked that the name is free.
 create or replace function {schema}.rename_subscription(
   renamed_id integer, new_name text, settings jsonb)
   returns void language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
   former text := (select s.name from {schema}.subscription s where s.id = renamed_id);
-  -- A periodic job has the name of its kind by default, and would otherwise be declared twice.
+  -- The periodic job that is named after this kind, as it is by default. It is renamed too, or the
+  -- new code would declare a second one.
   namesake_id integer :=
     (select p.id from {schema}.periodic p where p.name = former and p.kind = former);
 begin
@@ -45,27 +48,36 @@ begin
   end if;
 
   update {schema}.subscription s
-    set name = new_name, settings = rename_subscription.settings,
-      former_names = case when former = any(s.former_names) then s.former_names
-        else array_append(s.former_names, former) end
-    where s.id = renamed_id;
+  set name = new_name,
+    settings = rename_subscription.settings,
+    former_names = case
+      when former = any(s.former_names) then s.former_names
+      else array_append(s.former_names, former)
+    end
+  where s.id = renamed_id;
 
   update {schema}.periodic p
-    set kind = new_name, name = case when p.id = namesake_id then new_name else p.name end
-    where p.kind = former;
+  set kind = new_name,
+    name = case when p.id = namesake_id then new_name else p.name end
+  where p.kind = former;
 
-  update {schema}.watch w set type = 'timer:' || new_name where w.type = 'timer:' || former;
+  -- Renames the kind's timer, and generates its triggers again.
+  update {schema}.watch w
+  set type = 'timer:' || new_name
+  where w.type = 'timer:' || former;
+
   perform {schema}.watch_mend(w, t.id, {schema}.watch_names(w, t.id))
-    from {schema}.watch w, {schema}.watch_table(w.id) t(id)
-    where w.type = 'timer:' || new_name and t.id is not null;
+  from {schema}.watch w, {schema}.watch_table(w.id) t(id)
+  where w.type = 'timer:' || new_name and t.id is not null;
 
-  -- A deleted subscription of the new name may have left its row.
+  -- Renames the entries of plan files. A deleted subscription may have left one with the new name.
   delete from {schema}.applied a
-    where a.name = new_name and a.subscription_id <> renamed_id;
-  update {schema}.applied a set name = new_name
-    where a.subscription_id = renamed_id or a.periodic_id = namesake_id;
+  where a.name = new_name and a.subscription_id <> renamed_id;
 
-  update {schema}.access_token t set handles = array_append(t.handles, new_name)
-    where former = any(t.handles) and new_name <> all(t.handles);
+  update {schema}.applied a
+  set name = new_name
+  where a.subscription_id = renamed_id or a.periodic_id = namesake_id;
+
+  {let_tokens_handle(former_name => former, new_name => new_name)};
 end
 $$;

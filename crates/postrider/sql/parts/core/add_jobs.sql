@@ -1,7 +1,7 @@
--- Inserts pending jobs and calls their lanes.
+-- Inserts pending jobs and wakes their lanes.
 --
 -- Takes a FROM clause, and an expression over it for each column of `job`:
---   {source}  what follows `from`, with its conditions
+--   {source}  the text after `from`, with its conditions
 --   {id} = nextval('{schema_in_literal}.job_id_seq')
 --   {subscription_id}
 --   {origin}
@@ -19,9 +19,9 @@
 --   {extra_attempts} = 0
 --   {lane_id}             null for a job without a lane
 --   {place} = null        the job's position, if its lane is ordered
---   {call_at} = j.due_at  when to call a lane, as an expression over the rows of `added`, as `j`
+--   {call_at} = j.due_at  when to wake a lane, as an expression over the rows of `added`, as `j`
 --
--- Gives the CTE `added (id, subscription_id, lane_id, due_at)` and its helper `called`.
+-- Gives the CTE `added (id, subscription_id, lane_id, due_at)` and its helper `lanes_woken`.
 added as (
   {insert_jobs(
     source => {source},
@@ -45,6 +45,6 @@ added as (
   returning job.id, job.subscription_id, job.lane_id, job.due_at
 ),
 
-called as (
+lanes_woken as (
   {call_lanes(jobs => added, due_at => {call_at})}
 )

@@ -1,5 +1,9 @@
--- Tells the claims to look at the lanes of some jobs. Every statement that adds a job to a lane,
--- makes one due or removes a pending one must do so. No row of `lane` is needed or locked.
+-- Wakes the lanes of some jobs. A *wake-up* is a row of `lane_call`, which tells the claims to look
+-- at a lane from a given time on. Every statement that adds a job to a lane, makes one due or
+-- removes a pending one must wake that lane.
+--
+-- A wake-up neither needs nor locks the lane's own row, so writers and claims never wait for each
+-- other. `lanes_drain_calls` reads the wake-ups.
 --
 -- Takes:
 --   {jobs}               rows with `subscription_id` and `lane_id`, which may be null

@@ -1,7 +1,7 @@
 -- Counts jobs. `count(*)` would miscount, because a batch is one row for several jobs.
 --
 -- Takes:
---   {which} = true                 what follows `where`: conditions on the row `j`, and an order
+--   {which} = true                 the text after `where`: conditions on the row `j`, and an order
 --   {table} = {schema}.job         or other rows with the columns of `job` or `job_history`
 --   {for_each} = (select) one_row  a FROM clause; `table` is scanned once for each of its rows
 --   {rows_max} = all               the most rows to read, in all scans together

@@ -10,11 +10,11 @@
 --   {session}         the session that ran them
 --   {emptied_tokens}  the leases that may now be empty
 --
--- Gives the CTE `gone`, the deleted rows, and its helper `released`.
+-- Gives the CTE `completed`, the deleted rows, and its helper `released_leases`.
 --
 -- Indexes: job_pkey, lease_pkey.
 
-gone as (
+completed as (
   delete from {schema}.job j
   where j.id = any((select {ids})::bigint[])
     and {position_of_job(id => j.id, token => j.lease_token, ids => {ids}, tokens => {tokens})} > 0
@@ -33,7 +33,7 @@ gone as (
 ),
 
 -- Deletes the session's leases that have no job but those deleted here.
-released as (
+released_leases as (
   delete from {schema}.lease l
   where l.token = any((select {emptied_tokens})::bigint[])
     -- Unlike `=`, this cannot use lease_of_session.

@@ -1,12 +1,21 @@
--- Discards the relays' checkpoints from another server, which a dump brings along. With one, a
--- relay would wait for a transaction that this server has not begun, and would skip events.
+-- Discards the relays' checkpoints that come from another server, as those in a restored dump do.
+-- With such a checkpoint, a relay would wait for a transaction that this server has not begun, and
+-- would skip events.
+--
+-- `session.floor` stores the checkpoint, in the form that the part `watermark_of` describes. It is
+-- from another server if it names a transaction id that this server has not assigned yet.
 --
 -- Takes:
 --   {is_foreign} = false  whether all of them are known to be from another server
 --
 -- Gives an update.
-update {schema}.session s set floor = null
-where s.floor is not null and ({is_foreign} or exists (
-  select from generate_series(2, cardinality(s.floor), 2) p
-  where case when s.floor[p] >= pg_snapshot_xmax(pg_current_snapshot())::text::bigint
-    then s.floor[p] > pg_current_xact_id()::text::bigint end))
+update {schema}.session s
+set floor = null
+where s.floor is not null
+  and ({is_foreign} or exists (
+    select from generate_series(2, cardinality(s.floor), 2) pair
+    -- The first test spares most transactions the id that `pg_current_xact_id` would assign.
+    where case
+      when s.floor[pair] >= pg_snapshot_xmax(pg_current_snapshot())::text::bigint
+        then s.floor[pair] > pg_current_xact_id()::text::bigint
+    end))

@@ -2,7 +2,7 @@
 -- them. They never were in `job`.
 --
 -- Takes a FROM clause, and an expression over it for each column:
---   {source}  what follows `from`, with its conditions
+--   {source}  the text after `from`, with its conditions
 --   {id}
 --   {subscription_id}
 --   {origin}

@@ -1,15 +1,18 @@
--- Draws the `seq` of an event whose owed row a later statement inserts. Two things come first:
+-- Draws the `seq` of an event whose owed row a later statement inserts. Before it draws, it takes:
 --
--- - The lock that this insert needs. The end of a tenant's move numbers the last held events anew
---   while it locks `owed`, so a writer that waited there with its number would get ahead of them.
--- - The transaction id, on which the relay's watermark relies.
+-- - The table lock that this insert needs. The end of a tenant's move gives the last held events
+--   new numbers while it locks `owed`. A writer that had drawn its number and then waited for that
+--   lock would get ahead of them.
+-- - A transaction id. The relay's watermark relies on every writer having one before its number.
 --
--- A statement that both draws and inserts has that lock from its start.
+-- A statement that both draws and inserts does not need this part, because it has the table lock
+-- from its start.
 --
 -- Takes:
 --   {variable}  receives the number
 --
 -- Gives two statements of PL/pgSQL.
 lock table only {schema}.owed in row exclusive mode;
-{variable} := case when pg_current_xact_id() is not null
-  then nextval('{schema_in_literal}.event_seq') end
+{variable} := case
+  when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq')
+end

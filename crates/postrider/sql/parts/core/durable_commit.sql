@@ -2,6 +2,6 @@
 -- jobs start. A connection sets that when it opens, but a reload of the server's configuration can
 -- turn it off later. Stricter levels are kept.
 --
--- Gives a value without meaning.
+-- Gives an expression that is evaluated only for this effect.
 case when current_setting('synchronous_commit') = 'off'
   then set_config('synchronous_commit', 'local', true) end

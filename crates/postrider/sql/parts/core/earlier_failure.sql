@@ -8,7 +8,9 @@
 -- Gives a query for that event's `seq`, or no row. Index: fanout_failure_of_key.
 select f.seq
 from {schema}.fanout_failure f
-where f.tenant = {event}.tenant and f.key = {event}.key and f.seq < {event}.seq
+where f.tenant = {event}.tenant
+  and f.key = {event}.key
+  and f.seq < {event}.seq
   and (f.type is null or f.type = any(array(select type from {types})))
 order by f.seq
 limit 1

@@ -1,9 +1,11 @@
--- Writes jobs that were deleted from `job` to the history. The lanes of running jobs are freed by
--- `lanes_free`; for pending jobs, `end_pending_jobs` also calls their lanes.
+-- Writes jobs that were deleted from `job` to the history. It leaves their lanes alone. For running
+-- jobs, the caller then runs `lanes_free`. For pending jobs, use `end_pending_jobs`, which also
+-- wakes their lanes.
 --
--- Deleting a batch's row means only its first job: the trigger `split_changed` gives the other jobs
--- new rows. So only that job ends, unless the transaction has called `keep_batches_whole` and says
--- so in `whole_batches`. Only completed jobs may share a row of the history.
+-- By default, deleting the row of a batch ends only its first job, and the trigger `split_changed`
+-- gives the other jobs new rows. To end all of them, the transaction calls `keep_batches_whole` and
+-- passes `whole_batches`. That is only for completed jobs: no others may share a row of the
+-- history.
 --
 -- Takes a table, and expressions over its rows, which are `j`:
 --   {jobs}                                 the deleted rows

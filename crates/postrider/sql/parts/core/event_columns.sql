@@ -1,5 +1,5 @@
--- What the engine reads of a batched job's event. A payload that may be large is null, and
--- `lease_payloads` reads it.
+-- The columns that the engine reads of a batched job's event. A payload that is compressed or has
+-- over 2,000 bytes may be large. It is null here, and `lease_payloads` reads it.
 --
 -- Takes:
 --   {event}  the alias of a row of `event`

@@ -1,24 +1,30 @@
--- Creates the jobs of some events for every kind of subscription, and records that it did. It
--- follows the part `read_events`.
+-- Creates the jobs of some events, for every kind of subscription, and writes the events' `fanout`
+-- rows. It comes after the part `read_events`, whose CTE `candidates` it reads.
+--
+-- The jobs of a subscription pass through the statement as a *list*: one row with parallel arrays,
+-- which have an element for each event.
 --
 -- Starting a plan costs as much as running it for dozens of events, and each of its nodes counts,
--- whether it is needed or not. So what only some subscriptions need is in `fan_out.sql`.
+-- whether it is needed or not. So the work that only some subscriptions need is left to functions:
+-- `select_events` filters and coalesces, and `insert_batches` makes batches.
 --
 -- Takes:
---   {chosen}                   what `read_events` got
---   {taken}                    the rows of `events` that this statement deletes from `owed` or
---                              `fanout_failure`
+--   {chosen}                     the events that `read_events` was given
+--   {taken}                      the rows of the CTE `events` to fan out; the statement deletes
+--                                them from `owed` or `fanout_failure`
 --   {deferred} = '{}'::bigint[]  the seqs of the events that are left for later, for the summary
---   {session} = null::uuid     a session that owns streams
---   {streams} = null::integer[]  those of them whose jobs it would take
---   {rooms} = null::integer[]  the most jobs that it would take of each
---   {last_tokens} = null::bigint[]  the latest lease that it has received of each
---   {keys_away} = null::bigint[]  the lanes of the keys of which it wants no jobs
+--
+-- The other arguments let the owner of streams get their new jobs already leased, without a claim:
+--   {session} = null::uuid          the owner's session
+--   {streams} = null::integer[]     the streams whose jobs it would take
+--   {rooms} = null::integer[]       for each, the most jobs that it would take
+--   {last_tokens} = null::bigint[]  for each, the latest lease that it has received
+--   {keys_away} = null::bigint[]    the lanes of the keys of which it wants no jobs
 --
 -- Gives CTEs, of which the last is `summary`: the row of the part `fanout_summary`.
 
--- An *audience* is the subscriptions that take all events of the same types and tenant. It is named
--- after one of them.
+-- Groups the subscriptions that neither filter nor coalesce. An *audience* is those with the same
+-- types and tenant, which therefore get the same events. Its id is that of its first member.
 audiences as materialized (
   select min(c.subscription_id) as id, c.types, c.tenant, array_agg(c.subscription_id) as members
   from (
@@ -29,36 +35,47 @@ audiences as materialized (
   group by c.types, c.tenant
 ),
 
--- The events of each subscription, in their order, with the `ids` of their jobs. An audience's
--- events are gathered once, so a further member costs little more than its ids. Those are drawn
--- here, so that the `fanout` rows need no join with the jobs. `select_events` explains the last two
--- columns.
+-- The list of each subscription: its events in their order, and the `ids` of their jobs. The ids
+-- are drawn here, so that the `fanout` rows need no join with the inserted jobs.
 lists as materialized (
-  select m.subscription_id,
-    array(select nextval('{schema_in_literal}.job_id_seq') from (select unnest(m.seqs)) e) as ids,
-    m.seqs, m.times, m.tenants, m.keys, null::bigint[] as leaders, null::text as filter_error
+  -- The members of audiences. An audience's events are gathered once, so a further member costs
+  -- little more than its ids.
+  select member.subscription_id,
+    array(
+      select nextval('{schema_in_literal}.job_id_seq')
+      from (select unnest(member.seqs)) each_event) as ids,
+    member.seqs, member.times, member.tenants, member.keys,
+    null::bigint[] as leaders,
+    null::text as filter_error
   from (
-    select unnest(a.members) as subscription_id, l.*
+    select unnest(a.members) as subscription_id, gathered.*
     from (
-      select e.audience, array_agg(e.seq) as seqs, array_agg(e.occurred_at) as times,
-        array_agg(e.tenant) as tenants, array_agg(e.key) as keys
+      select matched.audience,
+        array_agg(matched.seq) as seqs,
+        array_agg(matched.occurred_at) as times,
+        array_agg(matched.tenant) as tenants,
+        array_agg(matched.key) as keys
       from (
         select a.id as audience, e.seq, e.occurred_at, e.tenant, e.key
         from {taken} e
         join (select a.id, a.tenant, unnest(a.types) as type from audiences a) a on a.type = e.type
         where {serves_tenant(own => a.tenant, tenant => e.tenant)}
-        order by a.id, e.seq) e
-      group by e.audience) l
-    join audiences a on a.id = l.audience
-    order by 1) m
+        order by a.id, e.seq) matched
+      group by matched.audience) gathered
+    join audiences a on a.id = gathered.audience
+    order by 1) member
 
   union all
 
+  -- The subscriptions that filter or coalesce. Each may have two further lists: one of the events
+  -- with a `filter_error`, whose jobs the function has stored, and one of the events that share the
+  -- job of a later event, their *leader*.
   select *
   from {schema}.select_events(
     array(select distinct c.subscription_id from candidates c where c.selects),
     array(select e.seq from {taken} e order by e.seq),
-    array(select e.occurred_at from {taken} e order by e.seq), {now})
+    array(select e.occurred_at from {taken} e order by e.seq),
+    {now})
   where exists (select from candidates c where c.selects)
 ),
 
@@ -74,11 +91,15 @@ wanted as not materialized (
   where l.leaders is null and l.filter_error is null
 ),
 
+-- For the subscriptions without batches, inserts a row for each job.
 inserted as (
   {insert_jobs(
     source => (
-      select w.subscription_id, w.priority, w.lane_by, w.in_order, unnest(w.ids) as id,
-        unnest(w.seqs) as seq, unnest(w.times) as occurred_at, unnest(w.tenants) as tenant,
+      select w.subscription_id, w.priority, w.lane_by, w.in_order,
+        unnest(w.ids) as id,
+        unnest(w.seqs) as seq,
+        unnest(w.times) as occurred_at,
+        unnest(w.tenants) as tenant,
         unnest(w.keys) as key
       from wanted w
       where w.batch_max is null) d,
@@ -95,43 +116,50 @@ inserted as (
   returning job.subscription_id, job.lane_id, job.due_at
 ),
 
-called as (
+lanes_woken as (
   {call_lanes(jobs => inserted)}
 ),
 
--- The number of jobs of each batched subscription, and whether they have started.
+-- For the other subscriptions, inserts batches. Yields the number of jobs of each, and whether they
+-- have started, which they can only do in a stream.
 batched as materialized (
   select cardinality(w.ids) as jobs,
     {schema}.insert_batches(
-      w.subscription_id, w.priority, w.batch_max, w.in_order, w.ids, w.seqs, w.times, w.tenants,
-      w.keys, {now},
+      w.subscription_id, w.priority, w.batch_max, w.in_order,
+      w.ids, w.seqs, w.times, w.tenants, w.keys,
+      {now},
+      -- The session to lease the jobs to: the stream's owner, if it has room for all of them.
       case
         when cardinality(w.ids) <= ({rooms})[array_position({streams}, w.subscription_id)]
           then {session}
       end,
-      ({last_tokens})[array_position({streams}, w.subscription_id)], {keys_away}) as has_started
+      ({last_tokens})[array_position({streams}, w.subscription_id)],
+      {keys_away}) as has_started
   from wanted w
   where w.batch_max is not null
 ),
 
 -- Writes a `fanout` row for each event, also for one that nobody gets. Its primary key rejects a
--- second fan-out of the event. `coalesced_into` is null unless the event was coalesced somewhere.
--- Then it parallels `job_ids`, with the leader's seq, or null where the job is the event's own.
+-- second fan-out of the event.
 recorded as (
   insert into {schema}.fanout (
     seq, occurred_at, fanned_out_at, routing_version, subscription_ids, job_ids, coalesced_into)
   select d.seq, min(d.occurred_at), (select {now}), (select version from {schema}.routing),
     coalesce(array_agg(d.subscription_id) filter (where d.job_id is not null), '{}'),
     coalesce(array_agg(d.job_id) filter (where d.job_id is not null), '{}'),
+    -- `coalesced_into` is null unless some subscription has coalesced the event. Then it has an
+    -- element for each of `job_ids`: the leader's seq, or null where the job is the event's own.
     case when count(d.leader) > 0 then
       array_agg(d.leader)
         filter (where (select bool_or(c.selects) from candidates c) and d.job_id is not null)
     end
   from (
+    -- A row for each job of an event.
     select unnest(l.seqs) as seq, null::timestamptz as occurred_at, unnest(l.ids) as job_id,
       unnest(l.leaders) as leader, l.subscription_id
     from lists l
     union all
+    -- A row for the event itself, which brings its time.
     select t.seq, t.occurred_at, null, null, null from {taken} t
     -- Sorts, because hashing the arrays of 1,000 events would spill to disk.
     order by seq) d

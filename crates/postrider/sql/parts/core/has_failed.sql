@@ -1,8 +1,10 @@
--- Decides whether a finished job was discarded because it failed, which is an incident. Any other
--- end is one that somebody has asked for.
+-- Decides whether a finished job was discarded because it failed. A job that was cancelled, has
+-- expired, was erased or has lost its endpoint did not fail: somebody has asked for that end.
 --
--- This is the predicate of the index job_failed, in `src/migrate.rs`, and must stay the same. It
--- agrees with `reason_of` on the rows of older releases.
+-- Version 0.3.0 and earlier ones store no `ended_because`. For their rows the error's text decides,
+-- as it does in `reason_of`.
+--
+-- This is the predicate of the index job_failed, in `src/migrate.rs`, and must stay the same.
 --
 -- Takes:
 --   {job}  a row of `job_history`

@@ -1,5 +1,5 @@
--- Decides whether the later jobs of a finished job's key have not waited for it, so that a retry
--- may run it out of order.
+-- Decides whether a retry would run a finished job out of order. That is so if its subscription is
+-- ordered and no lane is parked for the job, because the later jobs of its key then did not wait.
 --
 -- Takes:
 --   {job}  a row of `job_history` that has not completed

@@ -1,6 +1,10 @@
--- Decides whether a session delivers for a subscription with a built-in sink. An engine that does
--- not name its sinks is older than that column, and is taken to have them all. A process of a fleet
--- has a second session, which opens no sink, so the other sessions of the process count too.
+-- Decides whether a session delivers for a subscription with a built-in sink. It does if:
+--
+-- - It is that of an engine, and not of a pull.
+-- - The engine has that kind of sink. One whose `sinks` are null is older than that column, and is
+--   taken to have them all.
+-- - The engine has not failed to open this subscription's sink. A process of a fleet has a second
+--   session, which opens no sink, so a failure in any session of the process counts.
 --
 -- Takes:
 --   {session}       the alias of a row of `session`

@@ -1,9 +1,9 @@
--- Inserts new jobs. Prefer `add_jobs`, which also calls their lanes: a claim finds a job in a lane
--- only through such a call. This part alone serves jobs that cannot have a lane, and the fan-outs
--- and `enqueue`, which include `call_lanes` themselves where that is cheaper.
+-- Inserts new jobs, but does not wake their lanes. A claim finds a job in a lane only after a
+-- wake-up, so prefer `add_jobs`, which does both. Use this part for jobs that cannot have a lane,
+-- or include `call_lanes` yourself where that is cheaper, as the fan-outs and `enqueue` do.
 --
 -- Takes a FROM clause, and an expression over it for each column of `job`:
---   {source}  what follows `from`, with its conditions
+--   {source}  the text after `from`, with its conditions
 --   {id} = nextval('{schema_in_literal}.job_id_seq')
 --   {subscription_id}
 --   {origin}

@@ -1,5 +1,6 @@
--- Decides whether the owner of a stream knows every running job of it, and so may start further
--- ones.
+-- Decides whether a stream is *cleared*: its owner has seen that no job of an earlier owner still
+-- runs, and so may start jobs. A restart, failover or restore ends the clearance, because it may
+-- bring running jobs back.
 --
 -- Takes:
 --   {stream}  the alias of a row of `stream`

@@ -1,5 +1,6 @@
--- Decides whether a row of a shared lane is due. A fan-out may begin after the claim and commit
--- before the claim reads. Its jobs must not count as delayed, or all their keys would be set apart.
+-- Decides whether a row of a shared lane is due at this very moment, rather than at the start of
+-- the claim's transaction. A fan-out may begin after the claim and commit before the claim reads.
+-- Its jobs must not count as delayed, or the claim would move all their keys to lanes of their own.
 --
 -- Takes:
 --   {row}  the alias of a row of `job`

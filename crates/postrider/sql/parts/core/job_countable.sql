@@ -1,6 +1,8 @@
--- Decides whether waiting jobs can be counted without reading their rows, which is ten times
--- cheaper: as the entries of job_next, less the running jobs. That count is a lower bound
--- (`is_bound`) if all running jobs are known, and exact (`is_exact`) if there is no batch either.
+-- Decides whether pending jobs can be counted from the index job_next alone, which is ten times
+-- cheaper than reading their rows. The count is the number of index entries less the running jobs.
+--
+-- - `is_bound`: that count is a lower bound, because all running jobs are known.
+-- - `is_exact`: it is exact, because there is also no batch, whose one entry stands for many jobs.
 --
 -- Takes:
 --   {leased}   the CTE `leased` of `lease_running`
@@ -10,8 +12,8 @@
 --
 -- Index: job_batches.
 by_index as materialized (
-  select r.is_whole as is_bound,
-    r.is_whole
+  select running_jobs.are_known as is_bound,
+    running_jobs.are_known
       and not exists (select from {newest_batches(batches_max => 1)} b) as is_exact
-  from (select count(*) <= {ids_max} as is_whole from {leased}) r
+  from (select count(*) <= {ids_max} as are_known from {leased}) running_jobs
 )

@@ -1,4 +1,4 @@
--- What a job is enqueued with, but for its headers. An option that is null has its default.
+-- The options with which a job is enqueued, except its headers. Null stands for the default.
 --
 -- Parameters:
 --   :kind           text

@@ -1,5 +1,6 @@
--- The lane of each job's key in a row of a batched subscription, in the order of `jobs_in_row`. Its
--- id tells the keys apart, whether or not that lane exists.
+-- For each job in a row of a batched subscription, the id of its key's lane, in the order of
+-- `jobs_in_row`. These ids tell the keys apart, whether or not the lanes exist. If the row does not
+-- store them, they are computed from the events.
 --
 -- Takes:
 --   {row}  the alias of a row of `job`

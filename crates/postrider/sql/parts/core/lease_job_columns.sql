@@ -1,6 +1,6 @@
--- The columns in which a lease's jobs are read. They are read after the claim or fan-out has
--- committed, so that a slow client holds no locks. A TOASTed or compressed payload may be large, so
--- it is null here, and `lease_payloads` reads it.
+-- The columns that the engine reads of a leased job. It reads them after the claim or fan-out has
+-- committed, so that a slow client holds no locks. A payload that is compressed or has over 2,000
+-- bytes may be large. It is null here, and `lease_payloads` reads it.
 --
 -- Takes:
 --   {job}                 the alias of a row of `job`

@@ -4,8 +4,11 @@
 --   {ids_max} = null  how many job ids to look up, including those of a batch's other jobs; null
 --                     for all
 --
--- Gives the CTEs `leased (session_id, token, id)` and `running (session_id, id, subscription_id,
--- due_at, started_at, jobs)`. More jobs may be running if `leased` has over `ids_max` rows.
+-- Gives two CTEs:
+--   leased (session_id, token, id)
+--     the job ids that the leases list. If it has over `ids_max` rows, `running` is incomplete.
+--   running (session_id, id, subscription_id, due_at, started_at, jobs)
+--     the rows of `job` that are still leased, each with the number of its jobs
 --
 -- Index: job_pkey.
 leased as materialized (

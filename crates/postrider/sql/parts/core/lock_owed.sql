@@ -1,9 +1,10 @@
--- Locks the oldest owed events that no other relay has locked. `routing.batch_max` is the
--- number of events that yield at most 10,000 jobs, and has nothing to do with batches.
+-- Locks the oldest owed events that no other relay has locked. It takes at most `routing.batch_max`
+-- of them, which is the number of events that yield at most 10,000 jobs. Despite its name, that
+-- column has nothing to do with batches of jobs.
 --
 -- Takes:
 --   {above}       the scan starts after this seq
---   {events_max}
+--   {events_max}  the most events to lock
 --
 -- Gives a query for `(address, seq, occurred_at)`. An owed row is never updated, so its address is
 -- stable while it is locked. Index: owed_pkey from the bound.

@@ -1,4 +1,4 @@
--- Reads the newest unfinished batches, by which a count of the rows of `job` falls short.
+-- Reads the newest unfinished batches. A count of the rows of `job` misses their `further_jobs`.
 --
 -- Takes:
 --   {batches_max}

@@ -1,7 +1,7 @@
--- When each subscription next has a job to start.
+-- Finds when each subscription next has a job to start.
 --
 -- Takes:
---   {is_own}       whether the process runs the jobs of the subscription `s`
+--   {is_own}       a condition: whether the process runs the jobs of the subscription `s`
 --   {with_others}  whether to include the other subscriptions
 --
 -- Gives the CTEs `active` and `next_job (id, is_own, at)`.
@@ -20,19 +20,17 @@ active as materialized (
     and ({with_others} or o.is_own)
 ),
 
--- When each of these subscriptions next has a job to start.
+-- With lanes, the time is that of the earliest turn or wake-up. Without, it is the earliest due
+-- time among the four priorities. It is null if the subscription has nothing to start.
 next_job as materialized (
   select s.id, s.is_own,
     case
       when s.has_lanes
         then least(
-          (
-            select min(l.turn_at)
-            from {schema}.lane l
-            where l.subscription_id = s.id and l.turn_at is not null
-          ),
-          (select min(c.due_at) from {schema}.lane_call c where c.subscription_id = s.id)
-        )
+          (select min(l.turn_at)
+           from {schema}.lane l
+           where l.subscription_id = s.id and l.turn_at is not null),
+          (select min(c.due_at) from {schema}.lane_call c where c.subscription_id = s.id))
       else (
         select min(j.due_at)
         from generate_series(1, 4) p(priority)
@@ -42,9 +40,8 @@ next_job as materialized (
           where j.subscription_id = s.id
             and j.priority = p.priority
             and j.state = 'pending'
-          order by j.due_at limit 1
-        ) j
-      )
+          order by j.due_at
+          limit 1) j)
     end as at
   from active s
 )

@@ -1,4 +1,5 @@
--- Chooses the subscription that a claim in lanes serves.
+-- Chooses the subscription that a claim in lanes serves: the one whose lane has waited longest for
+-- its turn. `claim_lanes` explains the terms.
 --
 -- Takes:
 --   {session}        the session that claims
@@ -11,15 +12,16 @@
 -- One row: the claim's time, and whether this is the one claim in eight that prefers old work, so
 -- that low priorities and backfills do not starve.
 moment as materialized (
-  select {now} as at, random() < 0.125 as for_the_aged
+  select {now} as at, random() < 0.125 as prefers_old
 ),
 
--- At most one row: the subscription whose first lane has waited longest, with its limits, and the
--- number of all that have a turn. A subscription is left out while its jobs move to newly defined
--- lanes (`lanes_change_up_to`). It is ordered if it has a policy for failures in a lane.
+-- At most one row: the chosen subscription with its limits, and its earliest turn. `first_turn_at`
+-- is the earliest turn of any subscription, and `with_turn` counts the subscriptions with a turn.
 pick as materialized (
-  select s.id, s.lane_running_max, s.lane_on_failure is not null as in_order, s.lane_rate_jobs,
-    s.lane_rate_per_ms, earliest.turn_at, min(earliest.turn_at) over () as first_turn_at,
+  select s.id, s.lane_running_max,
+    s.lane_on_failure is not null as in_order,
+    s.lane_rate_jobs, s.lane_rate_per_ms, earliest.turn_at,
+    min(earliest.turn_at) over () as first_turn_at,
     count(*) over () as with_turn
   from {schema}.subscription s
   cross join lateral (
@@ -33,6 +35,7 @@ pick as materialized (
   where s.id = any({subscriptions})
     and s.lane_by is not null
     and ({which})
+    -- No job starts while the subscription's jobs move to newly defined lanes.
     and s.lanes_change_up_to is null
     and s.paused_at is null
     and s.deleted_at is null
@@ -40,7 +43,7 @@ pick as materialized (
     and exists (select from {schema}.session o where o.id = {session} and o.ended_at is null)
   -- A backfill sends a new subscription the past events, as jobs that are due before it existed.
   -- Such a lane yields to other subscriptions in seven claims of eight; false sorts first.
-  order by earliest.turn_at < s.created_at and not (select for_the_aged from moment),
+  order by earliest.turn_at < s.created_at and not (select prefers_old from moment),
     earliest.turn_at
   limit 1
 )

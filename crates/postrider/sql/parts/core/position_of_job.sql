@@ -1,5 +1,9 @@
--- Finds a job with its token among the results of a settle. `width_bucket` is a binary search,
--- which unlike a join costs nothing to set up. An id may repeat with other tokens.
+-- Finds the position of a job with its token in the arrays of a settle. An id may occur several
+-- times there, with different tokens.
+--
+-- `width_bucket(x, ids)` counts the ids up to x by a binary search, which unlike a join costs
+-- nothing to set up. Its results for `id - 1` and for `id` enclose the positions of this id, and
+-- the token is looked for in that slice.
 --
 -- Takes:
 --   {id}      the job

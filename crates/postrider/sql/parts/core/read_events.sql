@@ -4,11 +4,12 @@
 --   {chosen}  the events, as rows with `seq` and `occurred_at`
 --
 -- Gives four CTEs:
---   chosen_list  one row with their `seqs`, in ascending order, their `times` and the bounds of
---   those events       a row for each that exists, with what routes it and what decides its lanes
---   types        their distinct types candidates   a row for each type and subscription. The
---   subscription `selects` if it filters or
---                coalesces.
+--   chosen_list  one row: the events' `seqs` in ascending order, their `times`, and the earliest
+--                and latest of those times
+--   events       a row for each event that exists, with the columns that decide its routes and lane
+--   types        the distinct types of these events
+--   candidates   a row for each type and subscription. `selects` says that the subscription filters
+--                or coalesces, so that it may not get a job for each event.
 --
 -- Indexes: event_is_one of the day's partition, a_type_routes_once, subscription_pkey.
 chosen_list as materialized (
@@ -18,7 +19,8 @@ chosen_list as materialized (
 ),
 
 events as materialized (
-  select e.* from chosen_list c, {schema}.event_keys(c.seqs, c.times, c.first_at, c.last_at) e
+  select e.*
+  from chosen_list c, {schema}.event_keys(c.seqs, c.times, c.first_at, c.last_at) e
 ),
 
 types as materialized (
@@ -28,7 +30,8 @@ types as materialized (
 -- Has only the types of these events, so that the join stays small however many are declared.
 candidates as materialized (
   select r.type, s.id as subscription_id, s.tenant, s.lane_by, s.batch_max,
-    s.lane_on_failure is not null as in_order, s.name = 'webhook.fanout' as is_for_endpoints,
+    s.lane_on_failure is not null as in_order,
+    s.name = 'webhook.fanout' as is_for_endpoints,
     s.coalesces or s.filter is not null as selects
   from {schema}.route r
   join {schema}.subscription s on s.id = r.subscription_id

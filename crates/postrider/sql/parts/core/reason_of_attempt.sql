@@ -1,5 +1,5 @@
--- Why a logged attempt has ended. For one that version 0.3.0 or an earlier one has logged, this
--- follows from its outcome, and a suspension counts as a snooze.
+-- Why a logged attempt has ended. Version 0.3.0 and earlier ones store no reason, so for their rows
+-- it is derived from the outcome. A suspension by a step then counts as a snooze.
 --
 -- Takes:
 --   {attempt}  a row of `job_attempt`

@@ -1,5 +1,5 @@
--- Why a running job was asked to stop. A plain cancellation may leave the reason of an earlier
--- attempt in place.
+-- Why a running job was asked to stop. A skip, a deletion or an erasure stores its reason in the
+-- job. A plain cancellation may not, so any other reason there is that of an earlier attempt.
 --
 -- Takes:
 --   {job}  a row of `job`

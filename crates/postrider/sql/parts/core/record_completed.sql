@@ -1,6 +1,8 @@
--- Writes completed jobs to the history, each batch as one row. A transaction that may meet a batch
--- has called `keep_batches_whole`. The delete calls `count_batch` for each row: here, a
--- volatile function would add a step to the plan.
+-- Writes completed jobs to the history, each batch as one row.
+--
+-- If the jobs may include a batch, the transaction must have called `keep_batches_whole`, and the
+-- delete must call `count_batch` for each row. This part does not call it, because a volatile
+-- function would add a step to the plan of the insert.
 --
 -- Takes:
 --   {jobs}           a table with the deleted rows, or the columns that `delete_completed` gives

@@ -7,21 +7,25 @@
 -- Takes:
 --   {which}  a condition on the job `h`, a row of `job_history`, and its subscription `s`
 --
--- Gives the CTE `retried (lane_id)`, with a row for each job, and its helpers `gone` and `called`.
+-- Gives the CTE `retried (lane_id)`, with a row for each job, and its helpers `gone` and
+-- `lanes_woken`.
 
--- Takes the jobs out of the history. `extra_anew` is the `extra_attempts` that gives a job a fresh
--- set of attempts.
+-- Takes the jobs out of the history.
 gone as (
   delete from {schema}.job_history h
   using {schema}.subscription s
   where s.id = h.subscription_id
     and h.state in ('discarded', 'cancelled')
     and ({which})
-  returning h.*, s.lane_on_failure is not null as in_order,
+  returning h.*,
+    s.lane_on_failure is not null as in_order,
+    -- A job may run until `attempt` reaches `max_attempts + extra_attempts`, and `attempt` is never
+    -- reset. So the used attempts are added to the extra ones that the job was enqueued with. The
+    -- result allows at least one attempt, and fits an integer.
     least(
       h.attempt::bigint +
         greatest(h.extra_attempts - coalesce(h.attempts_before, 0), 1 - s.max_attempts),
-      2147483647)::integer as extra_anew,
+      2147483647)::integer as new_extra_attempts,
     case
       when s.lane_by is not null
         then {schema}.lane_of(
@@ -31,7 +35,7 @@ gone as (
     end as lane_id
 ),
 
-called as (
+lanes_woken as (
   {call_lanes(jobs => gone, due_at => {now})}
 ),
 
@@ -42,7 +46,7 @@ retried as (
     due_at, attempt, extra_attempts, attempts_before, ended_because, last_error, lane_id, place)
   select g.id, g.event_seq, g.event_occurred_at, g.tenant,
     {kept_columns},
-    {now}, g.attempt, g.extra_anew, g.attempt,
+    {now}, g.attempt, g.new_extra_attempts, g.attempt,
     case when {has_failed(job => g)} then {reason_of(job => g)} end,
     g.last_error, g.lane_id,
     case when g.in_order then coalesce(g.event_seq, g.id) end

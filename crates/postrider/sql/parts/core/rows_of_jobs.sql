@@ -1,6 +1,6 @@
--- Lists the rows of `job` that may store some jobs. A job is in the row with its own id, or in a
--- batch whose id is less than 1,000 lower. The caller expands the rows with `jobs_in_row`, and
--- keeps the jobs that it asked for.
+-- Lists the ids of the rows of `job` that may store some jobs. A job is in the row with its own id,
+-- or in a batch whose id is less than 1,000 below its own. The caller expands the rows with
+-- `jobs_in_row`, and keeps the jobs that it asked for.
 --
 -- Takes:
 --   {ids}  the jobs, a bigint[]

@@ -1,6 +1,9 @@
--- Stores the jobs of events on which a subscription's filter raised an error. Where a failed job
--- holds its key, they wait in the key's lane, as `filter_errors.sql` explains. The others
--- are discarded.
+-- Stores the jobs of events on which a subscription's filter raised an error. Such an event is
+-- *unjudged*.
+--
+-- If the subscription's failure policy is `block` or `park`, later events of the key must not
+-- overtake it. Its job then waits in the key's lane, with a due time that never comes, as
+-- `functions/core/fan_out/filter_errors.sql` explains. Otherwise the job is discarded.
 --
 -- Takes:
 --   {jobs}    rows with `job_id`, `error`, the subscription's `subscription_id`, `priority` and
@@ -8,7 +11,7 @@
 --   {origin}
 --   {at}      the time of the failure
 --
--- Gives the CTEs `discarded_unjudged`, `held_unjudged` and `called_unjudged`.
+-- Gives the CTEs `discarded_unjudged`, `held_unjudged` and `unjudged_lanes_woken`.
 discarded_unjudged as (
   {discard_filter_errors(
     source => {jobs} u where (u.lane_on_failure in ('block', 'park')) is not true,
@@ -41,6 +44,6 @@ held_unjudged as (
   returning job.subscription_id, job.lane_id
 ),
 
-called_unjudged as (
+unjudged_lanes_woken as (
   {call_lanes(jobs => held_unjudged, due_at => {at})}
 )

@@ -1,5 +1,5 @@
--- Finds the rows of `job` that are leased to the owner of some streams, and that it has not
--- received.
+-- Finds the rows of `job` that are leased to the owner of some streams, and that the owner has not
+-- read yet.
 --
 -- Takes:
 --   {session}
@@ -13,4 +13,7 @@ cross join lateral (
   {stream_leases(session => {session}, subscription => w.id, after => w.token)}
   offset 0) l
 cross join lateral (
-  select * from {schema}.job j where j.id = any(l.job_ids) and j.lease_token = l.token offset 0) j
+  select *
+  from {schema}.job j
+  where j.id = any(l.job_ids) and j.lease_token = l.token
+  offset 0) j

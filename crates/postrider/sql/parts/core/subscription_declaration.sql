@@ -11,7 +11,7 @@
 --   :backoff           jsonb
 --   :timeout_ms        bigint
 --   :priority          smallint
---   :version           integer   the version of the declaration
+--   :version           integer   the declaration's version; a lower one changes nothing
 --   :lane_by           text      what divides its jobs into lanes, or null
 --   :lane_running_max  integer   the most jobs that run at once in a lane
 --   :lane_on_failure   text      the failure policy of ordered lanes, or null for unordered ones

@@ -1,6 +1,4 @@
--- Finds the subscriptions and kinds whose jobs a live process takes. Handlers and custom sinks
--- register, a pull names its subscription in its session, and a process that delivers webhooks also
--- fans them out. Built-in sinks do not register, because an engine names them in its session.
+-- Finds the subscriptions and kinds whose jobs some live process takes.
 --
 -- Gives the CTE `handled (id)`, and its helpers `live` and `registered`.
 --
@@ -23,13 +21,18 @@ handled as materialized (
   from {schema}.subscription s
   where s.deleted_at is null
     and case
+      -- A process with a custom sink registers the subscription.
       when s.sink = 'webhook' and s.custom_sink is not null
         then s.id in (select r.id from registered r)
+      -- A process that delivers webhooks also fans them out.
       when s.sink = 'webhook'
         then exists (select from registered r where r.name = 'webhook.delivery')
+      -- Handlers and workers register. A pull without a worker has the subscription's name in that
+      -- of its session.
       when s.sink in ('handler', 'pull')
         then s.id in (select r.id from registered r)
           or 'pull ' || s.name in (select o.name from live o where o.version = 'pull')
+      -- Built-in sinks do not register, because an engine lists them in its session.
       else exists (select from live o where {has_sink_open(session => o, subscription => s)})
     end
 )

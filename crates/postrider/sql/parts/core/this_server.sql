@@ -1,5 +1,6 @@
--- Names the history that the schema has now. It changes with a restart, a failover and a restore,
--- after any of which the latest commits may be missing.
+-- Identifies this server process and this copy of the schema: the server's start time, and the oid
+-- of a table. The value changes with a restart, a failover and a restore, after any of which the
+-- latest commits may be missing.
 --
 -- Gives a text.
 concat(date_part('epoch', pg_postmaster_start_time()), '/',

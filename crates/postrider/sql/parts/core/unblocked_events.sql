@@ -3,12 +3,15 @@
 --
 -- Takes:
 --   {types}     the CTE of the part `ordered_types`
---   {keys_max}  keys that are still blocked do not count, or they could hide all others
+--   {keys_max}  the most heads to return. Keys that are still blocked do not count towards it, or
+--               they could hide all others.
 --
 -- Gives a query for the `seq` of those heads.
 --
 -- Indexes: fanout_failure_behind, skipping from key to key; fanout_failure_of_key.
-with recursive heads as (
+with recursive
+-- The head of each key. Each step skips to the next key in the index.
+heads as (
   (select f.tenant, f.key, f.seq
    from {schema}.fanout_failure f
    where f.is_behind

@@ -3,9 +3,10 @@
 -- Takes:
 --   {checkpoint}  the relay's checkpoint: [watermark, xid, seq, xid, seq, ...]
 --
--- The relay moves its watermark past transactions that stay open for long. Each pair names one of
--- them, and a lower seq above which its events may lie. Once that transaction has ended, the
--- watermark drops back to its seq, so that its events are found.
+-- The relay moves its watermark past transactions that stay open for long. Each pair in the
+-- checkpoint has the id of such a transaction, and a seq above which its events lie. While the
+-- transaction is open, its events are invisible anyway. Once it has ended, the watermark drops back
+-- to that seq, so that they are found.
 --
 -- Gives a query of one row with `seq`.
 select least({checkpoint}[1], min({checkpoint}[pair + 1])) as seq

@@ -1,14 +1,17 @@
--- When each loop of an engine next has work, for the poll of an engine and the visit of a fleet.
+-- Tells the core's poll, and a fleet's visit, when each loop of an engine next has work. That
+-- includes the loops of schedules, replays, waits and groups.
 --
 -- Takes:
---   {sinks}          the sinks that the process delivers to, a text[]
---   {is_registered}  whether it has a handler for the subscription `s`
---   {is_left_to_others} = false  whether another process has the jobs of `s` to itself
---   {relays}         whether it runs a relay
---   {watermark}      a query for the seq above which events may be owed
---   {with_others}    whether `active` and `next_job` include the subscriptions of other processes
+--   {sinks}                      the sinks that the process delivers to, a text[]
+--   {is_registered}              whether it has a handler for the subscription `s`
+--   {is_left_to_others} = false  whether only another process may run the jobs of `s`
+--   {relays}                     whether it runs a relay
+--   {watermark}                  a query for the seq above which events may be owed
+--   {with_others}                whether `active` and `next_job` include the subscriptions of other
+--                                processes
 --
--- Gives the CTE `due_work (condition, at)`, and its helpers `active` and `next_job`.
+-- Gives the CTE `due_work (condition, at)`, and the CTEs of the parts `ordered_types` and
+-- `next_job`.
 --
 -- Indexes: those of the part `next_job`; owed_pkey from the watermark; schedule_due; job_to_expire.
 {ordered_types},
@@ -19,8 +22,8 @@
     or {is_registered},
   with_others => {with_others})},
 
--- Each condition with the time from which it applies. `engine/loops.rs` names those that each loop
--- relies on.
+-- Each kind of work, its `condition`, with the time from which it is due. If there is no such work,
+-- the row is missing or its time is null. `engine/loops.rs` says which loop each condition starts.
 due_work(condition, at) as (
   select 'due_job', min(j.at)
   from next_job j
@@ -30,7 +33,9 @@ due_work(condition, at) as (
 
   select 'owed_event', now()
   from (
-    select from {schema}.owed o where o.seq > ({watermark}) order by o.seq limit 1) o
+    select from {schema}.owed o
+    where o.seq > ({watermark})
+    order by o.seq limit 1) o
   where {relays}
 
   union all

@@ -1,5 +1,5 @@
--- Reads what stands in place of an output that was erased, in the form of one that could not be
--- stored.
+-- Tells readers of a job's output that an erasure has removed it. The placeholder has the same form
+-- as that of an output which could not be stored.
 --
 -- Takes:
 --   {id}  the job

@@ -1,5 +1,5 @@
--- Decides whether a step has suspended a pending job until the deadline of a sleep or a wait. Such
--- a job has got past its earlier failures.
+-- Tells the core whether a step has suspended a pending job until the deadline of a sleep or a
+-- wait. Such a job is not waiting for a retry, even if earlier attempts have failed.
 --
 -- Takes:
 --   {job}         a row with `id` and `due_at`

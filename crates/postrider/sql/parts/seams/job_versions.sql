@@ -1,5 +1,8 @@
--- The first and the highest version of a claimed job, or null if it has no steps. Every run that
--- leaves a job pending moves its due time or counts an attempt, so a new job costs no lookup.
+-- Tells the core's claims the first and the highest workflow version of a job, which are stored
+-- with its steps. The result is null if the job has no steps.
+--
+-- Every run that leaves a job pending moves its due time or counts an attempt. A job with neither
+-- is new, and costs no lookup.
 --
 -- Takes:
 --   {job}  a row with `id`, `attempt`, `created_at` and `due_at`

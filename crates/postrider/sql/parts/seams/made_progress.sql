@@ -1,5 +1,5 @@
--- Decides whether a running job has stored a step in this run, after earlier runs had failed. Those
--- failures then no longer count.
+-- Tells the core whether a running job has made progress: earlier attempts have failed, but this
+-- run has stored a step. Those failures then no longer count against the job's attempts.
 --
 -- Takes:
 --   {job}  a row with `id`, `lease_token`, `attempt` and `attempts_before`

@@ -1,5 +1,5 @@
--- Declares event types, and returns those that are new or changed. A lower version never overwrites
--- a higher version, and a declaration without a schema keeps the stored schema. Each array has one
+-- Declares event types, and returns those that are new or changed. A declaration never overwrites
+-- one with a higher `version`, and one without a schema keeps the stored schema. Each array has one
 -- element per type.
 --
 -- Parameters:
@@ -14,6 +14,8 @@ insert into {schema}.event_type as t (
   type, description, exposure, version, schema, schema_check, broken, texts, rules
 )
 select d.type, d.description, d.exposure::{schema}.exposure, d.version, d.schema, d.schema_check,
+  -- A compiled schema has three members: one path that matches any violation, the limits on the
+  -- length of texts, and the rules one by one.
   (c.rules ->> 'any')::jsonpath, nullif(c.rules -> 'texts', '[]'), c.rules -> 'each'
 from unnest(
   :types::text[], :descriptions::text[], :exposures::text[], :versions::integer[],
@@ -25,6 +27,7 @@ set
   (description, exposure, version, declared_at) = (
     excluded.description, excluded.exposure, excluded.version, clock_timestamp()
   ),
+  -- Takes the five columns of the schema from the declaration if it has one, and else keeps them.
   (schema, schema_check, broken, texts, rules) = (
     select n.schema, n.schema_check, n.broken, n.texts, n.rules
     from (
@@ -36,6 +39,7 @@ set
     where n.is_new = (excluded.schema is not null)
   )
 where excluded.version >= t.version
+  -- Writes only if something differs.
   and (
     (t.description, t.exposure, t.version)
       is distinct from (excluded.description, excluded.exposure, excluded.version)

@@ -5,7 +5,8 @@
 --
 -- Indexes: event_by_id and the primary key of fanout in each partition. The lateral subqueries
 -- force one probe per id, because the planner misjudges new partitions. Always one row.
-select count(distinct e.id) as known, count(distinct e.id) filter (where f.found) as fanned
+select count(distinct e.id) as known,
+  count(distinct e.id) filter (where f.found) as fanned
 from unnest(:event_ids::uuid[]) w(id)
 cross join lateral (
   select e.id, e.seq, e.occurred_at

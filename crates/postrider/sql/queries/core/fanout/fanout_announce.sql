@@ -1,6 +1,8 @@
--- Announces a `fanout_single` to waiters and workers, and tells whether another event is owed. The
--- other fan-outs notify in their own transaction. Commits that notify queue behind each other, so
--- the short timeout of the leader's connection must not apply.
+-- Notifies the other processes of a `fanout_single`, and tells whether another event is owed. The
+-- other fan-outs notify in their own transaction.
+--
+-- Commits that notify queue for one lock. The statement therefore turns off the short lock timeout
+-- of the leader's connection.
 --
 -- Parameters:
 --   :payload  text    a fixed word, never data

@@ -11,7 +11,7 @@
 -- Parameters:
 --   :above        bigint     the scan starts after this seq, so it may miss a late event
 --   :checkpoint   bigint[]   gives the watermark, a seq at or below which nothing at all is owed
---   :events_max   integer
+--   :events_max   integer    the most events to take
 --   :session      uuid       the relay's session, if it owns streams
 --   :streams      integer[]  those of them whose new jobs it would take at once
 --   :rooms        integer[]  the most jobs that it would take of each
@@ -27,6 +27,9 @@ with locked as materialized (
 
 {read_events(chosen => locked)},
 
+-- The locked events that must wait, to keep the order of their keys. A *deferred* event stays owed.
+-- One that is set *behind* a failing event has moved to `fanout_failure`. `seqs` has both kinds.
+-- If no subscription of these types is ordered, the null argument skips the strict function.
 waiting as materialized (
   select coalesce(w.deferred, '{}') as deferred, w.deferred || w.behind as seqs
   from chosen_list c,
@@ -39,11 +42,16 @@ waiting as materialized (
 removed as (
   delete from {schema}.owed o
   where o.ctid = any(array(
-    select l.address from locked l where l.seq <> all((select deferred from waiting)::bigint[])))
+    select l.address
+    from locked l
+    where l.seq <> all((select deferred from waiting)::bigint[])))
 ),
 
+-- The events to fan out.
 taken as not materialized (
-  select * from events e where (e.seq = any((select seqs from waiting)::bigint[])) is not true
+  select *
+  from events e
+  where (e.seq = any((select seqs from waiting)::bigint[])) is not true
 ),
 
 {fan_out(

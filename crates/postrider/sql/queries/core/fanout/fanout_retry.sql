@@ -8,7 +8,7 @@
 -- Parameters:
 --   :seq         bigint
 --   :attempt     integer   the committed attempt; another relay may have begun a later one
---   :checkpoint  bigint[]  what the part `watermark_of` takes
+--   :checkpoint  bigint[]  the relay's checkpoint, as the part `watermark_of` takes it
 --
 -- Indexes: fanout_failure_pkey; owed_pkey from the watermark, for at most 1,001 rows.
 -- Always one row, that of the part `fanout_summary`.
@@ -19,16 +19,19 @@ ordered as materialized (
   select f.seq, f.tenant, f.key
   from {schema}.fanout_failure f
   cross join lateral (select v.type from {schema}.event_at(f.seq, f.occurred_at) v) e
-  where f.seq = :seq and f.attempts = :attempt and f.poisoned_at is null
-    and (select count(*) from ordered_types) > 0 and e.type in (select type from ordered_types)
+  where f.seq = :seq
+    and f.attempts = :attempt
+    and f.poisoned_at is null
+    and (select count(*) from ordered_types) > 0
+    and e.type in (select type from ordered_types)
 ),
 
 watermark as materialized (
   {watermark_of(checkpoint => :checkpoint)}
 ),
 
--- The earlier events that are still owed. With more than 1,000, the event waits unexamined.
-others as materialized (
+-- The earlier events that are still owed, of any key.
+earlier_owed as materialized (
   select o.seq, o.occurred_at
   from {schema}.owed o
   where o.seq > (select seq from watermark) and o.seq < (select seq from ordered)
@@ -36,17 +39,20 @@ others as materialized (
   limit 1001
 ),
 
+-- The event, if one of those has its key. With more than 1,000 of them, it waits without that
+-- check.
 deferred as materialized (
   select k.seq
   from ordered k
-  where (select count(*) from others) > 1000 or exists (
-    select
-    from others o
-    cross join lateral (
-      select v.type, v.tenant, v.key from {schema}.event_at(o.seq, o.occurred_at) v) e
-    where e.tenant = k.tenant and e.key = k.key and e.type in (select type from ordered_types))
+  where (select count(*) from earlier_owed) > 1000
+    or exists (
+      select from earlier_owed o
+      cross join lateral (
+        select v.type, v.tenant, v.key from {schema}.event_at(o.seq, o.occurred_at) v) e
+      where e.tenant = k.tenant and e.key = k.key and e.type in (select type from ordered_types))
 ),
 
+-- The event, if it is not deferred but an earlier event of its key is failing.
 behind as materialized (
   select k.seq, f.seq as waits_for
   from ordered k
@@ -56,16 +62,22 @@ behind as materialized (
 
 set_behind as (
   update {schema}.fanout_failure f
-  set is_behind = true, retry_at = 'infinity', attempts = 0,
+  set is_behind = true,
+    retry_at = 'infinity',
+    attempts = 0,
     last_error = format('waits for event %s (same key)', b.waits_for)
   from behind b
   where f.seq = :seq and b.seq = f.seq and f.attempts = :attempt
 ),
 
+-- The event, if it has nothing to wait for.
 taken as (
   delete from {schema}.fanout_failure f
-  where f.seq = :seq and f.attempts = :attempt and f.poisoned_at is null
-    and not exists (select from deferred) and not exists (select from behind)
+  where f.seq = :seq
+    and f.attempts = :attempt
+    and f.poisoned_at is null
+    and not exists (select from deferred)
+    and not exists (select from behind)
   returning f.seq, f.occurred_at
 ),
 

@@ -7,19 +7,23 @@
 --
 -- Parameters:
 --   :above          bigint     the scan starts after this seq
---   :session        uuid       that of the relay's worker
+--   :session        uuid       the session of the relay's worker
 --   :subscriptions  integer[]  those for which that worker is idle and has slots; a queue that
 --                              it knows to be paused has none
 --
--- Returns the started jobs in the columns of `lease_jobs`, or one row without a job. A backend
--- sends output over 8 kB before the commit, so a stalled relay would keep its locks. For larger
--- jobs, only the lease is therefore returned. The relay notifies other processes afterwards: a
--- notification here would slow the commit, and would reach this process before the response.
+-- Returns the started jobs in the columns of `lease_jobs`, or one row without a job. If the jobs
+-- exceed 8 kB, only the lease is returned: a backend sends larger output before the commit, so a
+-- stalled relay would keep its locks.
+--
+-- The relay notifies other processes afterwards, with `fanout_announce`. A notification here would
+-- slow the commit, and would reach this process before the response.
 --
 -- Indexes: owed_pkey, event_is_one of the day's partition, event_type_pkey, a_type_routes_once,
 -- subscription_pkey.
 -- Frequent: keeps its plan behind a pooler.
-with event as materialized (
+with
+-- Locks the oldest owed event, and reads it if it is recent and its type is declared.
+event as materialized (
   select o.address, e.*
   from (
     select o.ctid as address, o.seq, o.occurred_at
@@ -30,9 +34,11 @@ with event as materialized (
     limit 1
     for no key update skip locked) o
   cross join lateral (
-    -- The days prune partitions at planning, and the hours all but one or two at execution.
-    -- Tables are locked before `share_routing` runs. Naming `event` here, and not through a
-    -- function, locks it before `fanout`. Retention has the same order, so they cannot deadlock.
+    -- The bounds in days prune partitions when the plan is made. The bounds in hours prune all but
+    -- one or two of the rest when it runs.
+    --
+    -- A statement locks its tables before `share_routing` runs. Naming `event` here, rather than in
+    -- a function, locks it before `fanout`. Retention has the same order, so they cannot deadlock.
     select *
     from {schema}.event e
     where e.seq = o.seq and e.occurred_at = o.occurred_at
@@ -49,7 +55,8 @@ deliveries as materialized (
   cross join lateral (
     -- `offset 0` forces one probe for each row, however small the table was at planning time.
     select s.id as subscription_id, s.priority,
-      s.paused_at is null and s.id = any(:subscriptions)
+      s.paused_at is null
+        and s.id = any(:subscriptions)
         and (select o.ended_at is null from {schema}.session o where o.id = :session) is true
         as is_started,
       s.coalesces or s.filter is not null or s.lane_by is not null as is_special,
@@ -62,8 +69,8 @@ deliveries as materialized (
   where r.type = (select type from event)
 ),
 
--- Every write below depends on this row. An owed row is never updated and is locked here, so its
--- address is stable.
+-- Deletes the owed row, unless a subscription needs the full fan-out. Every write below depends on
+-- this row. An owed row is never updated and is locked here, so its address is stable.
 taken as (
   delete from {schema}.owed o
   where o.ctid = (select address from event)
@@ -71,6 +78,7 @@ taken as (
   returning o.seq, o.occurred_at, {now} as at
 ),
 
+-- Creates a lease, if the worker takes any of the jobs.
 leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at)
   select :session, array(select d.job_id from deliveries d where d.is_started), now()
@@ -114,10 +122,15 @@ select r.jobs, r.seq as last_seq, (select token from leased) as lease_token,
   null::smallint as crashes, null::uuid as idempotency_key, d.max_attempts, d.backoff, d.timeout_ms,
   d.former_names
 from recorded r
-left join (event e join deliveries d on d.is_started
-  -- Adds the jobs only if all fit in 8 kB. A value that is large on disk is not even measured.
-  and case when coalesce(pg_column_size(e.data), pg_column_size(e.body)) <= 8000 then (
-    select sum(400 + octet_length(
-      concat(e.tenant, e.type, e.subject, e.key, e.data, e.body, e.headers, s.backoff)))
-    from deliveries s
-    where s.is_started) <= 8000 end) on true
+-- Adds the started jobs, but only if all of them fit in 8 kB. Each counts as the text of its values
+-- and 400 bytes for the other columns. A payload that is large on disk is not even measured.
+left join (
+  event e
+  join deliveries d
+    on d.is_started
+    and case when coalesce(pg_column_size(e.data), pg_column_size(e.body)) <= 8000 then
+      (select sum(400 + octet_length(
+         concat(e.tenant, e.type, e.subject, e.key, e.data, e.body, e.headers, s.backoff)))
+       from deliveries s
+       where s.is_started) <= 8000
+    end) on true

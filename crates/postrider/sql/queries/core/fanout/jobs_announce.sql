@@ -1,5 +1,6 @@
--- Tells the workers that jobs may be due, if several were added since the caller's last look. Their
--- writers stay silent while the leader does not hold the wake lock.
+-- Notifies the workers that jobs may be due, if several were added since the caller last looked.
+-- The leader does this for the writers, which send no notifications while it does not hold the wake
+-- lock.
 --
 -- Parameters:
 --   :id_min  bigint  the newest job must have at least this id

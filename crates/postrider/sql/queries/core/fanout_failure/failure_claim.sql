@@ -1,7 +1,8 @@
 -- Claims a failed event that is due, and counts its attempt in advance.
 --
 -- Parameters:
---   :base_delay_us  bigint    the delay before the next attempt, which doubles with each one
+--   :base_delay_us  bigint    the delay before the next attempt; it doubles with each attempt, at
+--                             most ten times
 --   :tried_seqs     bigint[]  the events already tried in this round, which are skipped even if due
 --
 -- Indexes: fanout_failure_due, fanout_failure_behind.
@@ -22,12 +23,12 @@ with claimed as (
   )
   returning f.seq, f.attempts
 )
+
 select c.seq, c.attempts,
-  (
-    select b.seq
-    from {schema}.fanout_failure b
-    where b.is_behind
-    order by b.tenant, b.key, b.seq limit 1
-  ) is not null as has_behind
+  (select b.seq
+   from {schema}.fanout_failure b
+   where b.is_behind
+   order by b.tenant, b.key, b.seq
+   limit 1) is not null as has_behind
 from (select) one
 left join claimed c on true

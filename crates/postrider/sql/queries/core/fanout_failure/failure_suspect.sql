@@ -12,11 +12,14 @@ with next as materialized (
   where o.seq > :after
   order by o.seq limit 1
   for no key update skip locked
-), taken as (
+),
+
+taken as (
   delete from {schema}.owed o
   where o.seq = (select seq from next)
   returning o.seq, o.occurred_at
 )
+
 insert into {schema}.fanout_failure (seq, occurred_at, tenant, key, type, attempts, retry_at)
 select t.seq, t.occurred_at, coalesce(e.tenant, ''), coalesce(e.key, ''), e.type, 1,
   now() + (:first_delay_us + :clock_shift) * interval '1 microsecond'

@@ -17,10 +17,11 @@
 -- Index: job_next, one probe per subscription and priority, then a range. The scan bounds skip the
 -- entries of finished jobs that an old snapshot keeps from being vacuumed.
 --
--- One row: the lease and the policy. `lease_jobs` or `lease_batches` reads the jobs after the
--- commit. A lone, small enqueued job with a stored idempotency key comes in this row, which saves
--- an idle worker that read; otherwise `id` is null. `has_more` is false if another claim would find
--- nothing in this snapshot.
+-- One row, with:
+-- - The lease and the policy. `lease_jobs` or `lease_batches` reads the jobs after the commit.
+-- - The job itself, if the claim got only one small enqueued job with a stored idempotency key.
+--   That saves an idle worker the second read. Otherwise `id` is null.
+-- - `has_more`, which is false if another claim would find nothing in this snapshot.
 --
 -- No row: nothing is due, all due jobs of the chosen subscription and priority are locked, or the
 -- session has ended.
@@ -31,9 +32,11 @@ heads as materialized (
   select s.id, head.priority, head.due_at, head.is_replayed,
     coalesce(s.batch_max, head.batch_size) is not null as is_batched
   from (
+    -- A row for each subscription and priority.
     select s.id, s.batch_max, generate_series(1, 4) as priority
     from {schema}.subscription s
-    -- `is true` keeps the planner from using session_live, with its dead entries.
+    -- The subquery yields the subscriptions only if the session has not ended. `is true` keeps the
+    -- planner from using session_live, with its dead entries.
     where s.id = any((
         select :subscriptions
         from {schema}.session o
@@ -56,7 +59,7 @@ heads as materialized (
 
 -- At most one row: the head that ranks best, with the rows that are locked from there on.
 claimed as materialized (
-  select p.id, p.priority, p.is_batched, locked.ids, locked.addresses
+  select best.id, best.priority, best.is_batched, locked.ids, locked.addresses
   from (
     -- Heads rank by priority and then by due time, and the first attempt of a replayed job ranks
     -- last. In one claim of eight, a head that has been due for a minute outranks all priorities,
@@ -71,23 +74,24 @@ claimed as materialized (
         else h.priority
       end,
       h.due_at
-    limit 1) p
+    limit 1) best
   cross join lateral (
     -- Locks the earliest due rows of that subscription and priority. A claim never waits, so it
     -- skips locked rows. Where rows may be batches, `rows_to_claim` says how many of them fit
-    -- `jobs_max`. The addresses find the locked versions.
+    -- `jobs_max`. The addresses are those of the locked row versions.
     select array_agg(j.id) as ids, array_agg(j.ctid) as addresses
     from (
       select j.id, j.ctid
       from {schema}.job j
-      where j.subscription_id = p.id
-        and j.priority = p.priority
+      where j.subscription_id = best.id
+        and j.priority = best.priority
         and j.state = 'pending'
         -- Starts the scan at the head, because no pending job is due before it in this snapshot.
-        and j.due_at between p.due_at and {now}
+        and j.due_at between best.due_at and {now}
       order by j.due_at, j.id
       limit case
-        when p.is_batched then {schema}.rows_to_claim(p.id, p.priority, p.due_at, {now}, :jobs_max)
+        when best.is_batched
+          then {schema}.rows_to_claim(best.id, best.priority, best.due_at, {now}, :jobs_max)
         else :jobs_max
       end
       for no key update skip locked) j) locked
@@ -111,8 +115,9 @@ running as (
     -- Caps `attempt`, because an integer overflow in one job would fail the whole claim.
     attempt = least(j.attempt, 2147483646) + 1,
     started_at = {now}
-  -- Finds each job by the address of its locked version. If a job changed after this statement
-  -- began, that version is not visible, so the job stays untouched and the lease has one job fewer.
+  -- Finds each job by the address of its locked row version. If a job changed after this statement
+  -- began, that row version is not visible. The job then stays untouched, and the lease has one job
+  -- fewer.
   where j.ctid = any((select addresses from claimed)::tid[])
   returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.crashes, j.due_at, j.tenant,
     j.key, j.tick_at, j.arguments, j.headers, j.idempotency_key, j.debounced_at,
@@ -134,6 +139,7 @@ cross join lateral (
   offset 0) policy
 -- The lone job is sent only if it fits the backend's 8 kB output buffer. A larger row would be sent
 -- before the commit, and a client that stops reading would keep the jobs locked.
+-- `pg_column_size` and `pg_column_compression` rule out large arguments before they are unpacked.
 left join (select * from running limit 1) r on cardinality(c.ids) = 1
   and r.idempotency_key is not null
   and r.is_expired is not true

@@ -27,7 +27,7 @@ locked as materialized (
 ),
 
 -- Makes the jobs pending, and gives the attempt back.
-back as (
+returned as (
   update {schema}.job j
   set state = 'pending',
     lease_token = null,
@@ -40,16 +40,16 @@ back as (
 ),
 
 -- Deletes the jobs that were asked to stop.
-gone as (
+cancelled as (
   delete from {schema}.job j
   where j.id = any(array(select id from locked where is_cancelled))
   returning j.*
 ),
 
 -- Writes those to the history as cancelled.
-kept as (
+in_history as (
   {end_jobs(
-    jobs => gone,
+    jobs => cancelled,
     state => 'cancelled',
     at => {now},
     reason => {reason_to_stop(job => j)},
@@ -58,6 +58,6 @@ kept as (
 )
 
 select array(select token from lost) as tokens,
-  (select c.jobs from ({count_jobs(table => back)}) c) as jobs,
-  -- `keep_batches_whole` lets `back` update a batch without splitting it.
+  (select c.jobs from ({count_jobs(table => returned)}) c) as jobs,
+  -- `keep_batches_whole` lets `returned` update a batch without splitting it.
   {schema}.keep_batches_whole(true)

@@ -1,4 +1,4 @@
--- Finds an unfinished job of a debounced job's key that has older arguments.
+-- Finds a predecessor of a debounced job: an unfinished job of the same key, with older arguments.
 --
 -- Parameters:
 --   :job_id  bigint

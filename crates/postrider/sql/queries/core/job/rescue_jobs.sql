@@ -1,30 +1,35 @@
--- Rescues the running jobs of ended sessions: they become pending, or discarded if the lost attempt
--- was their last. If another stored a step, the earlier attempts no longer count. Jobs that are
--- being settled are skipped.
+-- Rescues the running jobs of ended sessions. Jobs that are being settled are skipped.
 --
--- Any job of an application's handler is a suspect: it may have crashed the process. If several
--- were running, each is excused: it gets an extra attempt for the lost one. After two crashes an
--- engine runs it alone, so ten excuses are more than enough. In an ordered lane only the first job
--- had started; the prefetched jobs behind it return unchanged.
+-- A rescued job becomes pending again, or is discarded if the lost attempt was its last. One that
+-- was asked to stop is cancelled. These rules decide what the lost attempt costs a job:
 --
--- Jobs of a batched subscription that were claimed together for their first attempt are spared: the
--- attempt does not count, and they are next claimed alone. So is a single job of a stream,
--- which may have waited behind an earlier lease. A batch is split, and the caller repeats this for
--- its other jobs.
+-- - *Unstarted*: the job returns unchanged, because its handler never got it. That applies to the
+--   prefetched jobs behind the first of an ordered lane. It also applies to the jobs that a pull
+--   leased to a worker over HTTP just as the worker closed its session.
+-- - *Spared*: the attempt does not count, and the job is next claimed alone. That applies to the
+--   jobs of a batched subscription that have not failed before and were claimed together. In a
+--   stream it applies to a single job too, which may have waited behind an earlier lease.
+-- - *Suspect*: the job ran an application's handler, so it may have crashed the process. Its
+--   `crashes` go up, and after two an engine runs it alone.
+-- - *Excused*: the job is a suspect, but other handlers were running too, so it gets an extra
+--   attempt for the lost one. Since it soon runs alone, ten excuses are more than enough.
+-- - *Forgiven*: the lost attempt has stored a step and was not the job's last, so the earlier
+--   attempts no longer count.
 --
--- A worker over HTTP that has closed its session did not crash. What a pull leased to it at that
--- moment returns unchanged.
+-- Rescuing a batch splits it, and the caller repeats the statement for the batch's other jobs.
 --
 -- Parameters:
 --   :leases_max       integer  the most leases to examine
 --   :ended_within_us  bigint   the longest time since a session ended; limited because an old
 --                              snapshot keeps the dead lease entries of past sessions in the index
 --
--- Indexes: lease_of_session, job_pkey. Always one row: the tokens examined, the number of jobs, and
--- the subscription of each failed attempt.
+-- Indexes: lease_of_session, job_pkey.
+--
+-- Always one row: the tokens of the examined leases, the numbers of rescued and of ended jobs,
+-- whether a batch was split, and the subscription of each job that is retried or discarded.
 with
 -- All leases of the sessions that ended lately.
-ended as materialized (
+abandoned as materialized (
   select l.token, l.job_ids, l.session_id, s.name, s.worker_id,
     row_number() over (order by l.token) > :leases_max as is_for_later
   from {schema}.session s
@@ -32,112 +37,122 @@ ended as materialized (
   where s.ended_at > clock_timestamp() - :ended_within_us * interval '1 microsecond'
 ),
 
--- The leases to rescue now. A session's last lease is never left for later, because its job would
--- then seem to have run alone.
-dead as materialized (
+-- The leases to rescue now. A single lease of a session is never left for later, because its job
+-- would then seem to have run alone.
+examined as materialized (
   select *
   from (
     select *, count(*) filter (where is_for_later) over (partition by session_id) as left_over
-    from ended) e
-  where not e.is_for_later or e.left_over = 1
-  order by e.token
+    from abandoned) a
+  where not a.is_for_later or a.left_over = 1
+  order by a.token
 ),
 
 -- The subscriptions and kinds that run an application's handler.
-handled as not materialized (
+with_handler as not materialized (
   select s.id
   from {schema}.subscription s
   where s.sink = 'handler'
     and s.name not in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
 ),
 
--- The sessions in which more than one handler was running. An ordered lane counts once, because it
--- runs one job at a time.
+-- The sessions in which more than one handler was running. An ordered lane runs one job at a time,
+-- so all its jobs have the same `runner`.
 crowded as materialized (
-  select e.session_id
-  from ended e
-  cross join unnest(e.job_ids) h(id)
+  select a.session_id
+  from abandoned a
+  cross join unnest(a.job_ids) listed(id)
   cross join lateral (
     select case when j.place is null then j.id else -j.lane_id end as runner, j.subscription_id
     from {schema}.job j
-    where j.id = h.id and j.lease_token = e.token
+    where j.id = listed.id and j.lease_token = a.token
     limit 1) j
-  where e.session_id in (select session_id from dead)
-    and (select true from handled s where s.id = j.subscription_id)
-  group by e.session_id
+  where a.session_id in (select session_id from examined)
+    and (select true from with_handler s where s.id = j.subscription_id)
+  group by a.session_id
   having count(distinct j.runner) > 1
 ),
 
--- Locks the jobs that are still leased under these tokens.
+-- Locks the jobs that are still leased under the examined tokens.
 locked as materialized (
-  select j.*, d.session_id, d.name,
-    cardinality(d.job_ids) > 1 as has_company,
-    (select w.end_reason = 'stopped' from {schema}.session w where w.id = d.worker_id) is true
-      as has_left
-  from dead d
-  cross join unnest(d.job_ids) h(id)
+  select j.*, l.session_id, l.name,
+    cardinality(l.job_ids) > 1 as shares_lease,
+    (select w.end_reason = 'stopped' from {schema}.session w where w.id = l.worker_id) is true
+      as has_worker_stopped
+  from examined l
+  cross join unnest(l.job_ids) listed(id)
   cross join lateral (
     select j.id, j.attempt, j.extra_attempts, j.started_at, j.subscription_id,
       j.cancel_requested_at, j.lane_id, j.place, j.lease_token, j.event_seq, j.event_occurred_at,
       j.tenant, j.key, j.last_error, j.batch_size, j.crashes, j.attempts_before
     from {schema}.job j
-    where j.id = h.id and j.lease_token = d.token
+    where j.id = listed.id and j.lease_token = l.token
     limit 1
     for no key update skip locked) j
 ),
 
--- Decides about each job. `final_state` is null if the job becomes pending again.
+-- Applies the rules to each job, with a lateral subquery for each rule. `final_state` is null if
+-- the job becomes pending again.
 judged as materialized (
   select k.id, k.session_id, k.attempt, k.started_at, k.subscription_id,
     case
       when k.cancel_requested_at is not null then 'cancelled'
-      when s.lane_on_failure = 'block' or b.is_unstarted or p.is_spared or x.is_excused then null
+      -- Under the policy `block`, a job is retried without a limit.
+      when s.lane_on_failure = 'block' or is_unstarted or is_spared or is_excused then null
       when k.attempt >= s.max_attempts::bigint + k.extra_attempts then 'discarded'
     end as final_state,
-    s.lane_on_failure = 'park' as parks, k.lane_id, k.event_seq, k.event_occurred_at, k.tenant,
-    k.key, b.is_unstarted, p.is_spared, x.is_excused, c.is_suspect, f.forgiven,
+    s.lane_on_failure = 'park' as parks,
+    k.lane_id, k.event_seq, k.event_occurred_at, k.tenant, k.key,
+    is_unstarted, is_spared, is_excused, is_suspect, forgiven,
     format(
-      'attempt %s of %s died with its process (%s)%s', k.attempt,
-      s.max_attempts::bigint + k.extra_attempts + f.forgiven, k.name,
+      'attempt %s of %s died with its process (%s)%s',
+      k.attempt,
+      s.max_attempts::bigint + k.extra_attempts + forgiven,
+      k.name,
       case
-        when k.crashes >= 2 and not c.had_neighbours
+        when k.crashes >= 2 and not had_neighbours
           then '; the job ran alone, so it is the likely cause'
       end) as error
   from locked k
   join {schema}.subscription s on s.id = k.subscription_id
+
   cross join lateral (
     select s.batch_max is not null
       and k.last_error is null
-      and (k.has_company or {is_stream(subscription => s)})
-      as is_spared) p
+      and (k.shares_lease or {is_stream(subscription => s)}) as is_spared) spared
+
   cross join lateral (
-    select k.has_left
+    select k.has_worker_stopped
       or k.place is not null
-        and not p.is_spared
+        and not is_spared
         and exists (
-          select from {schema}.job o
-          where o.lane_id = k.lane_id
-            and o.place is not null
-            and (o.place, o.id) < (k.place, k.id)
-            and o.lease_token = k.lease_token) as is_unstarted) b
+          select from {schema}.job earlier
+          where earlier.lane_id = k.lane_id
+            and earlier.place is not null
+            and (earlier.place, earlier.id) < (k.place, k.id)
+            and earlier.lease_token = k.lease_token) as is_unstarted) unstarted
+
   cross join lateral (
-    select not b.is_unstarted and exists (select from handled a where a.id = s.id) as is_suspect,
-      k.session_id in (select session_id from crowded) as had_neighbours) c
+    select not is_unstarted and exists (select from with_handler h where h.id = s.id) as is_suspect,
+      k.session_id in (select session_id from crowded) as had_neighbours) suspect
+
   cross join lateral (
-    select c.is_suspect
-      and c.had_neighbours
-      and not p.is_spared
-      and coalesce(k.crashes, 0) < 10 as is_excused) x
+    select is_suspect
+      and had_neighbours
+      and not is_spared
+      and coalesce(k.crashes, 0) < 10 as is_excused) excused
+
+  -- The number of earlier attempts that still count, or 0 without progress. A step of the last
+  -- attempt is no progress, because the handler may have stored a compensation.
   cross join lateral (
-    -- In its last attempt, the handler may have stored a compensation.
     select (k.attempt < s.max_attempts::bigint + k.extra_attempts
         and {made_progress(job => k)})::integer
       * (k.attempt - 1 - coalesce(k.attempts_before, 0)) as forgiven
-    offset 0) f
+    offset 0) progress
 ),
 
 -- Makes jobs pending again.
-back as (
+returned as (
   update {schema}.job j
   set state = 'pending',
     lease_token = null,
@@ -162,7 +177,7 @@ back as (
 ),
 
 -- Deletes the jobs that end.
-gone as (
+deleted as (
   delete from {schema}.job j
   using judged t
   where j.id = any(array(select id from judged where final_state is not null))
@@ -189,9 +204,9 @@ parked as (
 ),
 
 -- Writes the jobs that end to the history.
-kept as (
+in_history as (
   {end_jobs(
-    jobs => gone,
+    jobs => deleted,
     state => j.final_state::{schema}.job_state,
     at => {now},
     reason => case j.final_state
@@ -211,7 +226,8 @@ logged as (
   where not t.is_unstarted
 )
 
-select array(select token from dead) as tokens, (select count(*) from judged) as rescued,
+select array(select token from examined) as tokens,
+  (select count(*) from judged) as rescued,
   exists (select from locked where batch_size is not null) as has_split,
   (select count(*) from judged where final_state is not null) as ended,
   array(select subscription_id from judged where final_state is null and not is_unstarted)

@@ -5,7 +5,7 @@
 --   :session        uuid         the session that claims
 --   :subscriptions  integer[]    those that the process handles
 --   :jobs_max       integer      the most jobs to claim
---   :surplus        integer      how many more may come, so that the first batch stays whole
+--   :surplus        integer      how many more may be claimed, so that the first batch stays whole
 --   :scan_bound     timestamptz  the earliest turn to look for
 --   :may_pipeline   integer[]    the subscriptions whose consumer can take several jobs of a key
 --   :last_token     bigint       for the owner of a stream, the latest lease that it has received
@@ -13,8 +13,8 @@
 --
 -- Indexes: lane_turn, job_place_in_lane. The backlog behind a lane's first jobs is never read.
 --
--- Always one row, like that of `claim_lanes`. `has_runs` says whether a key may have several jobs.
--- `lease_batches` reads the jobs after the commit.
+-- Always one row, like that of `claim_lanes`. `has_runs` says whether the lease may contain a
+-- series: several consecutive jobs of one key. `lease_batches` reads the jobs after the commit.
 -- Frequent: keeps its plan behind a pooler.
 with {pick_lanes(
   session => :session,
@@ -22,6 +22,7 @@ with {pick_lanes(
   scan_bound => :scan_bound,
   which => s.batch_max is not null)},
 
+-- `claim_by_key` does the claim itself, in the chosen subscription.
 claimed as materialized (
   select c.lease_token, c.next_turn_at, r.has_runs, s.max_attempts, s.backoff, s.timeout_ms,
     s.lane_on_failure, s.former_names
@@ -33,11 +34,13 @@ claimed as materialized (
   where s.id = (select id from pick)
 )
 
--- Other subscriptions with a turn wait a moment after a claim that got nothing, because the next
--- might pick the same.
+-- `has_more` and `next_turn_us` tell the worker when to claim again. If other subscriptions have a
+-- turn too, that is at once after a claim that got jobs. After one that got none, it is in 5 ms,
+-- because the next claim might pick the same subscription.
 select (p.with_turn > 1 and c.lease_token is not null or c.next_turn_at <= m.at) is true
     as has_more,
-  p.first_turn_at as turn_at, 0::bigint as more,
+  p.first_turn_at as turn_at,
+  0::bigint as more,
   least(
     ({next_turn_us(subscriptions => :subscriptions, after => m.at)}),
     (extract(epoch from c.next_turn_at - m.at) * 1000000)::bigint,

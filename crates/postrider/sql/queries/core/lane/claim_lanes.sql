@@ -5,15 +5,19 @@
 -- Terms:
 -- - A lane is the jobs of a subscription that share its limits, such as those of one tenant. Its
 --   row lists its running jobs. An ordered lane runs them one at a time, in the order of `place`.
--- - A hold stops a lane until it is released or a time has come: an operator has paused the lane,
+-- - A held lane starts no job until it is released or a time has come: an operator has paused it,
 --   or its first job has failed for good.
 -- - A lane's turn, `turn_at`, is the time from which a claim may serve it. That is when its next
---   job is due, unless its hold, its rate or its last service make it later. The turn of a full or
---   empty lane is null. The earliest turn goes first, so that lanes alternate.
+--   job is due, or later if the lane is held, is over its rate or has just been served. The turn of
+--   a full or empty lane is null. The earliest turn goes first, so that lanes alternate.
+-- - A lane's revision, in the column `version`, goes up with each change of its row.
 -- - A prefetch leases several consecutive jobs of an ordered lane, which the worker runs in order.
 --   Nothing is prefetched if the lane has a rate.
 -- - A rate allows `rate_jobs` starts per `rate_per_ms`. It is a token bucket, stored as the time at
 --   which the bucket is full again. Each start moves that time on by one job's share.
+--
+-- The steps: choose a subscription, lock its lanes whose turn has come, work out how many jobs each
+-- may start, lock and lease those jobs, and store the new state of each lane.
 --
 -- Two claims cannot exceed a lane's limit together, because each locks the lane's row before it
 -- counts the running jobs there, and adds its own under that lock.
@@ -39,8 +43,8 @@ with {pick_lanes(
   which => s.batch_max is null)},
 
 -- Locks the lanes of that subscription whose turn has come, earliest first. A claim never waits, so
--- it skips locked lanes. `address` finds the locked version.
-turn as materialized (
+-- it skips locked lanes. `address` is that of the locked row version.
+locked_lanes as materialized (
   select l.id, l.version, l.ctid as address
   from {schema}.lane l
   where l.subscription_id = (select id from pick)
@@ -53,12 +57,13 @@ turn as materialized (
 ),
 
 -- Each of those lanes with its limits, and `capacity`: how many jobs it may start.
--- `has_no_settings` means that it has no hold and no limits of its own.
--- The lock returned the lane's newest version, but its jobs are read from this statement's
--- snapshot. A lane whose `version` differs between the two is left for the next claim.
+-- `has_no_settings` means that it is not held and has no limits of its own.
+--
+-- The lock returned the lane's newest revision, but its jobs are read from this statement's
+-- snapshot. If the snapshot has another revision, the lane is left for the next claim.
 served as materialized (
-  select l.id, l.ctid as address, cardinality(l.running) as running_before, n.running_max,
-    n.rate_jobs, n.rate_per, n.full_at,
+  select l.id, l.ctid as address, cardinality(l.running) as running_before,
+    n.running_max, n.rate_jobs, n.rate_per, n.full_at,
     case
       -- An ordered lane without a rate starts nothing while a job of it is leased. Otherwise it
       -- prefetches.
@@ -70,13 +75,14 @@ served as materialized (
         0,
         least(
           n.running_max - cardinality(l.running),
-          greatest(1, :jobs_max / (select count(*) from turn)),
-          -- The extra hundredth of a token compensates for rounding in the division.
+          greatest(1, :jobs_max / (select count(*) from locked_lanes)),
+          -- The bucket lacks the tokens that it regains until `full_at`. The extra hundredth of a
+          -- token compensates for rounding in the division.
           floor(0.01 + n.rate_jobs *
             (1 - extract(epoch from n.full_at - m.at) / extract(epoch from n.rate_per)))))::integer
     end as capacity,
     num_nonnulls(l.running_max, l.rate_jobs, l.held) = 0 as has_no_settings
-  from turn t
+  from locked_lanes t
   cross join lateral (
     -- Finds the lane by its address, because each change of a busy lane leaves an index entry that
     -- an old snapshot keeps alive.
@@ -87,8 +93,8 @@ served as materialized (
   cross join pick p
   cross join moment m
   cross join lateral (
-    -- A lane's own limits override the subscription's. An ordered lane runs one job, whatever limit
-    -- it had before.
+    -- The limits in force. A lane's own override the subscription's. An ordered lane runs one job,
+    -- whatever limit it had before.
     select
       case
         when p.in_order then 1
@@ -118,7 +124,9 @@ candidate as materialized (
       limit l.capacity + 1) j
     window so_far as (order by j.place, j.id)) c
   where (select in_order from pick)
+
   union all
+
   -- Other lanes: due jobs rank first, by priority and then by due time. In a claim that prefers old
   -- work, a job that has been due for a minute outranks all priorities. The index is probed once
   -- for each priority, of which 1 is the highest.
@@ -129,7 +137,7 @@ candidate as materialized (
       row_number() over (
         order by j.due_at > m.at,
           case
-            when m.for_the_aged and j.due_at <= m.at - interval '1 minute' then 0
+            when m.prefers_old and j.due_at <= m.at - interval '1 minute' then 0
             else j.priority
           end,
           j.due_at, j.id) as rank
@@ -156,8 +164,8 @@ locked as materialized (
   for no key update skip locked
 ),
 
--- The locked jobs, which will start. But if another transaction has locked a chosen job of an
--- ordered lane, that lane starts none, because later jobs must not overtake it.
+-- The jobs that will start, which are the locked ones. But if another transaction has locked a
+-- chosen job of an ordered lane, that lane starts none, because later jobs must not overtake it.
 claimed as materialized (
   select k.id, k.lane_id
   from locked k
@@ -185,7 +193,7 @@ leased as (
 ),
 
 -- Starts the jobs.
-start_jobs as (
+started_jobs as (
   update {schema}.job j
   set state = 'running',
     lease_token = (select token from leased),
@@ -196,7 +204,7 @@ start_jobs as (
 ),
 
 -- For each lane with candidates: the jobs that started, and when the next of the others is due.
-seen as materialized (
+per_lane as materialized (
   select c.lane_id, array_agg(k.id) filter (where k.id is not null) as started,
     -- In an ordered lane, an unclaimed head sets the next due time. Sorting to find the head
     -- would take a third of the claim's time.
@@ -210,66 +218,71 @@ seen as materialized (
   group by c.lane_id
 ),
 
--- Each served lane with what the claim did in it. `full_then` is when its bucket is full again
--- after these starts. `is_over` marks a lane without jobs and without state of its own.
+-- Each served lane with what the claim did in it. `new_full_at` is when its bucket is full again
+-- after these starts. `is_unused` marks a lane without jobs and without state of its own.
 result as materialized (
-  select l.*, coalesce(s.started, '{}') as started, coalesce(cardinality(s.started), 0) as count,
+  select l.*,
+    coalesce(s.started, '{}') as started,
+    coalesce(cardinality(s.started), 0) as started_count,
     s.next_due_at,
     coalesce(s.is_kept_back, false) as is_kept_back,
-    l.full_at + l.rate_per / l.rate_jobs * coalesce(cardinality(s.started), 0) as full_then,
+    l.full_at + l.rate_per / l.rate_jobs * coalesce(cardinality(s.started), 0) as new_full_at,
     l.has_no_settings
       and l.running_before = 0
       and s.lane_id is null
-      and (l.rate_jobs is null or l.full_at <= (select at from moment)) as is_over
+      and (l.rate_jobs is null or l.full_at <= (select at from moment)) as is_unused
   from served l
-  left join seen s on s.lane_id = l.id
+  left join per_lane s on s.lane_id = l.id
 ),
 
--- Deletes the lanes that are over. Whoever adds a job also adds a row to `lane_call`, from which
--- `lanes_drain_calls` creates the lane again, so a job that this snapshot does not see is not lost.
-gone as (
+-- Deletes the unused lanes. A job that this snapshot does not see is not lost by that: whoever adds
+-- a job also wakes its lane, and `lanes_drain_calls` then creates the lane again.
+deleted_lanes as (
   delete from {schema}.lane l
-  where l.id = any(array(select id from result where is_over))
+  where l.id = any(array(select id from result where is_unused))
 ),
 
--- Stores the new state of the other lanes, from which their next turn is generated.
-moved as (
+-- Stores the new state of the other lanes. `turn_at` is a generated column, which depends on it.
+updated_lanes as (
   update {schema}.lane l
   set running = l.running || r.started,
     version = l.version + 1,
     -- `lane.in_order` only turns on a CHECK on the length of `running`, which bounds a prefetch.
     in_order = (select in_order from pick),
-    is_full = r.running_before + r.count >= r.running_max,
+    is_full = r.running_before + r.started_count >= r.running_max,
     -- An empty lane gets a last turn when its bucket is full, at which it can be deleted.
     next_due_at = coalesce(
       r.next_due_at,
       case
-        when r.running_before + r.count = 0 and r.full_then > (select at from moment)
-          then r.full_then
+        when r.running_before + r.started_count = 0 and r.new_full_at > (select at from moment)
+          then r.new_full_at
       end),
     -- A lane that started jobs goes behind the waiting lanes. One that met a locked job waits
     -- briefly, through a `served_at` in the future, so that claims do not spin on that job.
     served_at = case
       when r.is_kept_back then (select at from moment) + interval '100 milliseconds'
-      when r.count > 0 then (select at from moment)
+      when r.started_count > 0 then (select at from moment)
       else l.served_at
     end,
-    bucket_full_at = r.full_then,
+    bucket_full_at = r.new_full_at,
     -- `token_at` is when the bucket next has a whole token.
-    token_at = r.full_then - r.rate_per + r.rate_per / r.rate_jobs
+    token_at = r.new_full_at - r.rate_per + r.rate_per / r.rate_jobs
   from result r
-  -- Finds the lane by the address of its locked version.
-  where l.ctid = r.address and not r.is_over
+  -- Finds the lane by the address of its locked row version.
+  where l.ctid = r.address and not r.is_unused
 )
 
--- `has_more` says that lanes had their turn, and `more` counts those with further due jobs.
--- `turn_at` is the earliest due turn of any of the subscriptions. If no lane had its turn,
--- `next_turn_us` is the time until the next one. These are hints for when to claim again. The rest
--- is the lease and the subscription's policy.
-select exists (select from turn) as has_more, (select first_turn_at from pick) as turn_at,
+-- The first four columns are hints for when to claim again:
+--   has_more      whether any lane had its turn
+--   turn_at       the earliest due turn of any of the subscriptions
+--   more          the number of lanes with further due jobs
+--   next_turn_us  if no lane had its turn, the time until the next one
+-- The others are the lease and the subscription's policy.
+select exists (select from locked_lanes) as has_more,
+  (select first_turn_at from pick) as turn_at,
   (select count(*) from candidate where is_due and rank = capacity + 1) as more,
   case
-    when not exists (select from turn)
+    when not exists (select from locked_lanes)
       then ({next_turn_us(subscriptions => :subscriptions, after => (select at from moment))})
   end as next_turn_us,
   h.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.lane_on_failure,

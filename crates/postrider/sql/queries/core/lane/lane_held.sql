@@ -1,4 +1,5 @@
--- Finds why a lane is held, and by which job. `lane_list` explains the cause `failing`.
+-- Finds why a lane is held, and by which job. An ordered lane whose first job cannot reach its sink
+-- counts as held with the cause `failing`, although nothing is stored for it.
 --
 -- Parameters:
 --   :subscription_id  integer
@@ -10,6 +11,7 @@ select coalesce(l.held::text, 'failing') as held,
   case when l.held is null then j.id else l.held_job_id end as held_job_id
 from {schema}.subscription s
 left join {schema}.lane l on l.id = {schema}.lane_of(s.id, s.lane_by, :tenant, :key)
+-- The lane's first job, if the subscription delivers to a sink.
 left join lateral (
   select j.id, j.unreached_since
   from {schema}.job j

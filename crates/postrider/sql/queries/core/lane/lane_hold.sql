@@ -1,6 +1,9 @@
--- Holds a lane: no job starts until the given time, and running jobs continue. An existing hold
--- takes precedence if it has another cause than 'failing' or this one. Of two holds with the same
--- cause, the later end counts.
+-- Holds a lane: no job starts until the given time, and running jobs continue.
+--
+-- If the lane is already held, the cause of that hold decides:
+-- - With the same cause, the hold that ends later counts.
+-- - With the cause 'failing', the new hold replaces it.
+-- - With any other cause, it stays, and the statement changes nothing.
 --
 -- Parameters:
 --   :subscription_id  integer

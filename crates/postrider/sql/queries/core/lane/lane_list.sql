@@ -16,6 +16,7 @@ with listed as materialized (
   where s.deleted_at is null and (:subscription is null or s.name = :subscription)
 ),
 
+-- The next page of the lanes whose hold is stored.
 held as (
   select l.id, s.name as subscription, l.tenant::text, l.key::text, l.held::text, l.held_reason,
     l.held_job_id, l.held_at, nullif(l.held_until, 'infinity') as held_until
@@ -31,8 +32,9 @@ held as (
     limit :rows_max) l
 ),
 
--- The jobs that were tried last are due last. The hour leaves out the entries of finished jobs that
--- an open snapshot keeps.
+-- In each ordered lane of a sink, the first job that has not reached the sink. Such jobs were tried
+-- lately and so are due last, which is why the index is read backwards. Stopping at an hour ago
+-- skips the entries of finished jobs that an old snapshot keeps.
 unreached as (
   select distinct on (j.lane_id) s.name as subscription, j.*
   from listed s
@@ -41,15 +43,19 @@ unreached as (
     select j.id, j.lane_id, j.place, j.tenant, j.event_seq, j.event_occurred_at, j.last_error,
       j.unreached_since, j.due_at
     from {schema}.job j
-    where j.subscription_id = s.id and j.priority = p.priority
+    where j.subscription_id = s.id
+      and j.priority = p.priority
       and j.due_at >= now() - interval '1 hour'
     order by j.due_at desc, j.id desc
     limit 10000) j
-  where s.lane_on_failure is not null and {has_sink(subscription => s)}
-    and j.unreached_since is not null and j.lane_id <> {schema}.shared_lane(s.id)
+  where s.lane_on_failure is not null
+    and {has_sink(subscription => s)}
+    and j.unreached_since is not null
+    and j.lane_id <> {schema}.shared_lane(s.id)
   order by j.lane_id, j.place, j.id
 ),
 
+-- The next page of those lanes, in the columns of `held`, unless they have a stored hold too.
 failing as (
   select j.lane_id, j.subscription, j.tenant::text,
     coalesce((select e.key::text from {schema}.event_at(j.event_seq, j.event_occurred_at) e), ''),
@@ -63,6 +69,7 @@ failing as (
     limit :rows_max) j
 )
 
+-- Counts ordered and unordered jobs apart, because each kind has an index of its own.
 select l.*, least(ordered.jobs + unordered.jobs, :count_max + 1) as waiting
 from (
   select * from held

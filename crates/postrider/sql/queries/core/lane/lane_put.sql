@@ -22,6 +22,7 @@ set tenant = :tenant,
   rate_jobs = :rate_jobs,
   rate_per_ms = :rate_per_ms,
   version = l.version + 1,
+  -- Gives the lane a turn, at which the next claim applies the new limits.
   is_full = false,
   served_at = now(),
   next_due_at = coalesce(l.next_due_at, now())

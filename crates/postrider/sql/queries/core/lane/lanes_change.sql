@@ -9,17 +9,17 @@
 -- Indexes: job_pkey, a range; event_is_one of the day's partition. Always one row.
 with
 -- The subscription, if a change of its lanes is pending.
-s as materialized (
+changing as materialized (
   select s.id, s.lane_by, s.lane_on_failure is not null as in_order, s.lanes_change_up_to as up_to,
     case when s.batch_max is not null then {schema}.shared_lane(s.id) end as shared_lane
   from {schema}.subscription s
   where s.id = :subscription_id and s.lanes_change_up_to is not null
 ),
 
--- The next rows of `job`, with the lane and place that those of the subscription should have.
--- A row of its shared lane may stay there. `jobs` is the running total of their jobs.
+-- The next rows of `job`, with the lane and place that each should have. `new_lane_id` is null for
+-- a row that stays: one of another subscription, or one in the shared lane.
 scanned as materialized (
-  select j.ctid as address, j.id, j.state, j.lane_id, j.place, j.due_at, j.jobs,
+  select j.ctid as address, j.id, j.state, j.lane_id, j.place, j.due_at, j.jobs_so_far,
     case
       when j.lane_id = s.shared_lane then null
       when j.subscription_id = :subscription_id
@@ -27,39 +27,39 @@ scanned as materialized (
           :subscription_id, s.lane_by, j.tenant,
           coalesce(
             (select e.key::text from {schema}.event_at(j.event_seq, j.event_occurred_at) e), j.key))
-    end as new_id,
+    end as new_lane_id,
     case when s.in_order then coalesce(j.event_seq, j.id) end as new_place
-  from s
+  from changing s
   cross join lateral (
+    -- A batch of the subscription counts as all its jobs, because moving it splits it.
     select j.ctid, j.*,
       sum(case when j.subscription_id = :subscription_id then coalesce(j.batch_size, 1) else 1 end)
-        over (order by j.id) as jobs
+        over (order by j.id) as jobs_so_far
     from {schema}.job j
     where j.id > :after_id and j.id <= s.up_to
     order by j.id
     limit :jobs_max) j
-  -- A batch counts as all its jobs, because a move splits it. The chunk ends
-  -- with the row that fills it.
-  where j.jobs - case
+  -- Takes a row if the rows before it have not filled the chunk.
+  where j.jobs_so_far - case
     when j.subscription_id = :subscription_id then coalesce(j.batch_size, 1)
     else 1
   end < :jobs_max
 ),
 
 -- The jobs whose lane or place must change.
-wrong as materialized (
+misplaced as materialized (
   select l.*
   from scanned l
-  where l.new_id is not null
-    and (l.lane_id is distinct from l.new_id or l.place is distinct from l.new_place)
+  where l.new_lane_id is not null
+    and (l.lane_id is distinct from l.new_lane_id or l.place is distinct from l.new_place)
 ),
 
 -- Skips locked jobs, because a unique enqueue may keep the existing job locked for a long
 -- transaction.
-free as materialized (
+locked as materialized (
   select j.id
   from {schema}.job j
-  where j.id = any(array(select id from wrong where state = 'pending'))
+  where j.id = any(array(select id from misplaced where state = 'pending'))
     and j.state = 'pending'
   for no key update skip locked
 ),
@@ -68,20 +68,20 @@ free as materialized (
 -- the next round.
 moved as (
   update {schema}.job j
-  set lane_id = w.new_id, place = w.new_place
-  from wrong w
+  set lane_id = w.new_lane_id, place = w.new_place
+  from misplaced w
   where j.ctid = w.address
-    and w.id = any(array(select id from free))
+    and w.id = any(array(select id from locked))
     and j.state = 'pending'
   returning j.subscription_id, j.lane_id, j.due_at
 ),
 
--- Calls the new lanes, so that they get a turn.
-called as (
+-- Wakes each new lane once, for its earliest job.
+lanes_woken as (
   {call_lanes(jobs => moved, due_at => min(j.due_at) over (partition by j.lane_id))}
 )
 
-select least(coalesce(max(l.jobs), 0), :jobs_max) as looked_at,
+select least(coalesce(max(l.jobs_so_far), 0), :jobs_max) as looked_at,
   max(l.id) as last_id,
-  (select count(*) from wrong) - (select count(*) from moved) as left_over
+  (select count(*) from misplaced) - (select count(*) from moved) as left_over
 from scanned l

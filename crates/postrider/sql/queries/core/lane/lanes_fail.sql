@@ -1,6 +1,6 @@
 -- Holds ordered lanes whose first jobs (their heads) failed permanently. Runs between the settle
--- and `lanes_free`, in their transaction. A head that was settled elsewhere has no effect. One that
--- ran in a shared lane holds only its key.
+-- and `lanes_free`, in their transaction. A head that was settled elsewhere has no effect. For a
+-- head that ran in a shared lane, only its key is held, and the other keys go on.
 --
 -- Parameters:
 --   :lanes   bigint[]  lanes that the caller has locked
@@ -12,7 +12,8 @@
 -- Indexes: lane_pkey, the primary keys of job, job_history and event. Its rows mean nothing.
 -- Frequent: keeps its plan behind a pooler.
 with
--- The heads that are in the state that their cause implies.
+-- The heads that are still in the state that their cause implies: pending if it is 'blocked', and
+-- discarded if it is 'parked'.
 failed as materialized (
   select f.lane_id, f.job_id, f.held, f.error, w.*
   from unnest(:lanes::bigint[], :heads::bigint[], :causes::text[], :errors::text[])
@@ -46,6 +47,7 @@ named as materialized (
   from failed f
 ),
 
+-- Holds the lanes that are not shared.
 held as (
   update {schema}.lane l
   set held = n.held,
@@ -60,6 +62,7 @@ held as (
   where l.id = any(:lanes) and l.id = n.lane_id and not n.is_shared
 )
 
+-- Holds the keys of the heads that ran in a shared lane.
 select count({schema}.hold_key(n.subscription_id, n.tenant, n.key, n.held, n.error, n.job_id))
 from named n
 where n.is_shared

@@ -1,6 +1,8 @@
--- Lists those of the subscriptions that have lanes, each with the last job that may still need
--- moving to a new lane, or null. Also lists subscriptions without a handler whose jobs need moving,
--- because any worker does that.
+-- Lists those of the given subscriptions that have lanes. If their lanes are being redefined,
+-- `lanes_change_up_to` is the last job that may still need moving to a new lane.
+--
+-- Also lists the subscriptions without a handler whose jobs need moving, because any worker moves
+-- those.
 --
 -- Parameters:
 --   :subscriptions  integer[]  those that the process handles

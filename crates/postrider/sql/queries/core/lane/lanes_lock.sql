@@ -1,4 +1,4 @@
--- Locks lanes in id order, so that the following `lanes_free` sees their latest state.
+-- Locks lanes in id order. `lanes_free` runs next, and so sees their latest state.
 --
 -- Parameters:
 --   :lanes  bigint[]

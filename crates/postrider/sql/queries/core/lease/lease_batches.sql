@@ -5,7 +5,7 @@
 --   :token      bigint   the lease
 --   :with_keys  boolean  whether to read the lanes of the jobs' keys
 --
--- Indexes: lease_pkey, job_pkey. A missing job was rescued.
+-- Indexes: lease_pkey, job_pkey. No row for a job that has been rescued meanwhile.
 -- Frequent: keeps its plan behind a pooler.
 select {lease_batch_columns(row => j, with_keys => :with_keys)}
 from {schema}.job j

@@ -5,7 +5,8 @@
 --   :token          bigint   the lease
 --   :with_policies  boolean  whether to read each job's policy, which a claim has already returned
 --
--- Indexes: lease_pkey, job_pkey, event_is_one of the day's partition. A missing job was rescued.
+-- Indexes: lease_pkey, job_pkey, event_is_one of the day's partition. No row for a job that has
+-- been rescued meanwhile.
 -- Frequent: keeps its plan behind a pooler.
 select {lease_job_columns(job => j, event => e, subscription => s)}
 from {schema}.job j

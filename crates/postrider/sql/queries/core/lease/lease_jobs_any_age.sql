@@ -5,10 +5,14 @@
 --   :token          bigint   the lease
 --   :with_policies  boolean  whether to read each job's policy, which a claim has already returned
 --
--- Indexes: lease_pkey, job_pkey, event_is_one of each day's partition. A missing job was rescued.
+-- Indexes: lease_pkey, job_pkey, event_is_one of each day's partition. No row for a job that has
+-- been rescued meanwhile.
 select {lease_job_columns(job => j, event => e, subscription => s)}
 from (
-  select array_agg(j) as jobs, array_agg(j.event_seq) as seqs, min(j.event_occurred_at) as first,
+  -- The lease's jobs, with one row for each day on which their events occurred.
+  select array_agg(j) as jobs,
+    array_agg(j.event_seq) as seqs,
+    min(j.event_occurred_at) as first,
     max(j.event_occurred_at) as last
   from {schema}.job j
   where j.id = any((select l.job_ids from {schema}.lease l where l.token = :token)::bigint[])

@@ -4,7 +4,7 @@
 -- Parameters:
 --   :token  bigint  the lease
 --
--- Indexes: lease_pkey, job_pkey. A missing job was rescued.
+-- Indexes: lease_pkey, job_pkey. No row for a job that has been rescued meanwhile.
 -- Frequent: keeps its plan behind a pooler.
 select {lease_job_columns(job => j, event => e, subscription => s)}
 from {schema}.job j

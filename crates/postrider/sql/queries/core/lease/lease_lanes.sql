@@ -1,9 +1,10 @@
--- Finds the lanes of leases, whose slots must be freed before the leases are deleted, and the
--- leases that have no job left. Only those may be deleted afterwards: a job that another
--- transaction is settling or rescuing may end after its lane was freed, and only the lease leads
--- the next rescue to that lane.
+-- Finds the lanes of some leases, and those of the leases that have no job left (`emptied`).
 --
--- This is separate from the rescue, because the lists may be too long to send under locks.
+-- The caller frees the slots of the lanes, and then deletes only the emptied leases. The others
+-- must stay: a job that another transaction is settling or rescuing may end after its lane was
+-- freed, and only its lease leads the next rescue to that lane.
+--
+-- This is separate from `rescue_jobs`, because the lists may be too long to send under locks.
 --
 -- Parameters:
 --   :tokens  bigint[]  the leases

@@ -1,4 +1,5 @@
--- For a starting relay: the newest sequence number and the saved checkpoint.
+-- Reads what a relay needs when it starts: the newest seq that was drawn, and the saved checkpoint
+-- of the watermark. `watermark_probe` explains `is_called`.
 --
 -- Always one row.
 select last_value - (not is_called)::integer as newest, {schema}.relay_checkpoint() as numbers

@@ -1,6 +1,9 @@
--- Step one of advancing the watermark: the newest sequence number drawn. Runs as a separate
--- statement before watermark_snapshot, so every writer with a lower number already has its
--- transaction id. An unused sequence reports its first number as its last, although none was drawn.
+-- Reads the newest seq that was drawn, which is the first step of advancing the watermark.
+-- `watermark_snapshot` is the second. They are separate statements, so that every writer with a
+-- seq up to this one has its transaction id by then.
+--
+-- An unused sequence reports its first number as `last_value`, although none was drawn. Its
+-- `is_called` is then false.
 --
 -- Always one row.
 select last_value - (not is_called)::integer as seq from {schema}.event_seq

@@ -1,5 +1,5 @@
--- Saves a relay's checkpoint for its successor. Commits asynchronously, because an older checkpoint
--- is still valid.
+-- Saves a relay's checkpoint for its successor, in the column `session.floor`. Commits
+-- asynchronously, because an older checkpoint is still valid.
 --
 -- Parameters:
 --   :session     uuid

@@ -1,12 +1,17 @@
--- Step two of advancing the watermark: the next transaction id, the snapshot's bounds and running
--- ids, and the lowest visible owed event, locked or not. The snapshot's upper bound is not the next
--- id: it is one past the newest *finished* transaction, and a running writer may have a higher id.
--- `age` counts from the next id without consuming an id.
+-- Reads the state of the transactions, which is the second step of advancing the watermark.
 --
 -- Parameters:
 --   :watermark  bigint  the current one
 --
 -- Index: owed_pkey from the watermark.
+--
+-- Always one row:
+--   next_id       the next transaction id. `age` counts back from it, without consuming one.
+--   oldest_id     the oldest running transaction
+--   ended_before  one past the newest *finished* transaction. That is not the next id, because a
+--                 running writer may have a higher one.
+--   running       the running transactions below `ended_before`
+--   oldest_owed   the lowest visible owed event above the watermark, locked or not
 select pg_snapshot_xmin(s)::text::bigint + age(pg_snapshot_xmin(s)::xid) as next_id,
   pg_snapshot_xmin(s)::text::bigint as oldest_id,
   pg_snapshot_xmax(s)::text::bigint as ended_before,

@@ -1,4 +1,5 @@
--- Reads a range of pages of `owed`. In a bloated table this costs a seventh of an index scan.
+-- Searches a range of the pages of `owed` for rows that the watermark has passed. In a bloated
+-- table this costs a seventh of an index scan. `seq + 0` keeps the planner from using the index.
 --
 -- Parameters:
 --   :first_page  bigint

@@ -1,19 +1,21 @@
--- Finds the jobs that were pulled together with some others, and come after one of them in the
--- order of its key.
+-- Finds the jobs that come after some given jobs: those with the same lease and key, and a later
+-- event.
 --
 -- Parameters:
 --   :job_ids  bigint[]  jobs of batched subscriptions with order
 --   :tokens   bigint[]  their leases
 --
 -- Indexes: lease_pkey, job_pkey. No row: no job is behind these.
-select m.id, m.token, m.session_id
+select ranked.id, ranked.token, ranked.session_id
 from (
-  select m.id, m.token, m.session_id,
-    bool_or(m.id in (select unnest(:job_ids))) over (
-      partition by m.token, m.key_lane
-      order by m.event_seq, m.id
+  -- A job is behind if any earlier job of its lease and key is one of the given ones.
+  select leased.id, leased.token, leased.session_id,
+    bool_or(leased.id in (select unnest(:job_ids))) over (
+      partition by leased.token, leased.key_lane
+      order by leased.event_seq, leased.id
       rows between unbounded preceding and 1 preceding) as is_behind
   from (
+    -- Each job of the leases, with the lane that stands for its key.
     select l.token, l.session_id, {jobs_in_row(row => j)},
       unnest({key_lanes(row => j)}) as key_lane
     from {schema}.lease l
@@ -22,5 +24,5 @@ from (
       from {schema}.job j
       where j.id = any((select l.job_ids)::bigint[]) and j.lease_token = l.token
       offset 0) j
-    where l.token = any(:tokens)) m) m
-where m.is_behind
+    where l.token = any(:tokens)) leased) ranked
+where ranked.is_behind

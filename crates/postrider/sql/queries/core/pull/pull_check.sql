@@ -2,12 +2,13 @@
 --
 -- Parameters:
 --   :name         text           of the subscription
---   :scan_bounds  timestamptz[]  one per priority or, with lanes, one for turns and one for calls
+--   :scan_bounds  timestamptz[]  the earliest due times to look for: one for each priority or, with
+--                                lanes, one for turns and one for wake-ups
 --   :worker       uuid           the worker that pulls, or null
 --
 -- Indexes: job_next, one probe per priority; with lanes, one probe each of lane_turn and
 -- lane_call_due; session_pkey.
--- No row: not found.
+-- No row: there is no such subscription.
 select s.id, s.name,
   coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.queue,
@@ -19,6 +20,7 @@ select s.id, s.name,
    from {schema}.session w
    where w.id = :worker and w.worker_id = :worker and w.ended_at is null) as worker_name,
   case when s.source = 'enqueue' then s.timeout_ms end as job_timeout_ms,
+  -- A job is due if one is pending at any priority or, with lanes, if a turn or a wake-up is due.
   s.paused_at is null
     and q.paused_at is null
     and case

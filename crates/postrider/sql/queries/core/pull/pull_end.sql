@@ -1,11 +1,11 @@
--- Deletes pull sessions that have no leased jobs; their work is recorded in the history. Shrinks
--- the other sessions' queue shares to their leased jobs. A worker's own session stays.
+-- Ends pulls. Deletes the sessions that have no leased jobs left, except a worker's own session. In
+-- the sessions that still have some, shrinks the share of each queue to the number of those jobs.
 --
 -- Parameters:
 --   :sessions  uuid[]
 --
 -- Indexes: session_pkey, lease_of_session, job_pkey; queue_share is small.
-with left_over as (
+with shrunk_shares as (
   update {schema}.queue_share h
   set places = least(
     h.places,

@@ -1,4 +1,4 @@
--- The jobs that pulls have taken together, including those that are settled since.
+-- Lists the jobs that pulls have taken together, including those that have been settled since.
 --
 -- Parameters:
 --   :tokens  bigint[]  of the leases

@@ -1,11 +1,11 @@
--- The jobs that pull clients have leased, with their retry state. Ids and tokens are sequential, so
--- the unguessable session is the proof of ownership.
+-- Reads the jobs that pull clients have leased, with their retry state. Ids and tokens are easy to
+-- guess, so the session's random id is what proves that a client owns the lease.
 --
 -- Parameters:
 --   :job_ids       bigint[]
 --   :tokens        bigint[]  the lease token of each job
 --   :sessions      uuid[]    the session of each job
---   :pull_version  text      the `version` of pull sessions
+--   :pull_version  text      what the column `session.version` has for a pull
 --
 -- Indexes: the primary keys of job, lease and session; job_batches.
 -- No row for a job: its lease has ended, or belongs to another session.
@@ -16,10 +16,10 @@ select m.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_befo
   m.is_batched,
   s.batch_max is not null as takes_batches,
   s.source = 'enqueue'
-    and now() > p.started_at + s.timeout_ms * interval '1 millisecond' as has_timed_out
+    and now() > pull.started_at + s.timeout_ms * interval '1 millisecond' as has_timed_out
 from {schema}.job j
 join {schema}.lease l on l.token = j.lease_token
-join {schema}.session p on p.id = l.session_id and p.version = :pull_version
+join {schema}.session pull on pull.id = l.session_id and pull.version = :pull_version
 -- The limit keeps the planner from finding the jobs by their subscription.
 cross join lateral (select * from {schema}.subscription s where s.id = j.subscription_id limit 1) s
 cross join lateral (select {jobs_in_row(row => j)}) m

@@ -3,7 +3,7 @@
 -- Parameters:
 --   :id                uuid       of the new session
 --   :name              text
---   :pull_version      text       the `version` of pull sessions
+--   :pull_version      text       what the column `session.version` has for a pull
 --   :lease_us          bigint
 --   :worker            uuid       null for a pull without a worker
 --   :client            text       the worker's package, or null

@@ -1,9 +1,9 @@
--- Extends a pull's lease. Enqueued jobs cap it at their timeout plus a grace period, and it no
--- longer grows once all of its jobs or events are cancelled.
+-- Extends a pull's lease, within two limits. If it has enqueued jobs, it ends a grace period after
+-- their timeout at the latest. If all of its jobs were asked to stop, it is not extended at all.
 --
 -- Parameters:
 --   :session       uuid
---   :pull_version  text    the `version` of pull sessions
+--   :pull_version  text    what the column `session.version` has for a pull
 --   :lease_us      bigint
 --   :grace_us      bigint  how long a lease may outlast the timeout
 --
@@ -12,10 +12,11 @@
 update {schema}.session s
 set expires_at = least(
   clock_timestamp() + :lease_us * interval '1 microsecond',
+  -- The limit, or null if there is none.
   (select case
      when bool_and(j.cancel_requested_at is not null) then s.expires_at
      else s.started_at
-       + (min(k.timeout_ms) filter (where k.source = 'enqueue') * 1000 + :grace_us)
+       + (min(sub.timeout_ms) filter (where sub.source = 'enqueue') * 1000 + :grace_us)
          * interval '1 microsecond'
    end
    from {schema}.lease l
@@ -25,7 +26,7 @@ set expires_at = least(
      from {schema}.job j
      where j.id = u.id
      limit 1) j
-   join {schema}.subscription k on k.id = j.subscription_id
+   join {schema}.subscription sub on sub.id = j.subscription_id
    where l.session_id = s.id and j.lease_token = l.token))
 where s.id = :session
   and s.version = :pull_version

@@ -1,4 +1,5 @@
--- The leases of a worker, with the jobs that each still covers.
+-- Lists the leases of a worker, each with the jobs that are still leased and those of them that
+-- were asked to stop.
 --
 -- Parameters:
 --   :worker        uuid

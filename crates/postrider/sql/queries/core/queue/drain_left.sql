@@ -1,4 +1,5 @@
--- Counts the unfinished work up to a cutoff, excluding poisoned events.
+-- Counts the work that a drain still waits for: the events up to a cutoff that are not fanned out,
+-- except poisoned ones, and the unfinished jobs up to a cutoff.
 --
 -- Parameters:
 --   :subscription  text    null for any
@@ -11,7 +12,7 @@
 -- Always one row.
 with {watermark_checkpoint},
 
-meant as materialized (
+chosen as materialized (
   select s.id
   from {schema}.subscription s
   where (:subscription is null or s.name = :subscription)
@@ -32,6 +33,6 @@ select
   (select least(c.jobs, :count_max + 1)
    from (
      {count_jobs(
-       for_each => meant m,
-       which => j.subscription_id = m.id and j.id <= :last_job_id,
+       for_each => chosen s,
+       which => j.subscription_id = s.id and j.id <= :last_job_id,
        rows_max => :count_max + 1)}) c) as jobs

@@ -1,4 +1,4 @@
--- Gives up a session's shares of queues that it serves no more.
+-- Gives up a session's shares of queues that it no longer serves.
 --
 -- Parameters:
 --   :session  uuid

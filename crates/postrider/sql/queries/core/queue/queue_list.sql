@@ -1,5 +1,5 @@
--- The queues that subscriptions name or that have a limit, by name, with the sessions that share
--- it.
+-- Lists the queues by name: those that a subscription names, and those that have a row in `queue`.
+-- Each comes with the number of its subscriptions, and of the sessions that share its limit.
 select q.name, k.running_max, k.paused_at, q.subscriptions,
   (select count(*)
    from {schema}.queue_share h

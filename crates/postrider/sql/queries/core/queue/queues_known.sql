@@ -1,4 +1,4 @@
--- Which of these queues have a limit or are paused.
+-- Lists those of the given queues that have a limit or are paused.
 --
 -- Parameters:
 --   :queues  text[]

@@ -1,4 +1,5 @@
--- Locks the rows of queues that have a limit or are paused, before queues_share in one transaction.
+-- Locks the rows of queues that have a limit or are paused. Runs before `queues_share`, in its
+-- transaction.
 --
 -- Parameters:
 --   :queues  text[]

@@ -1,27 +1,34 @@
--- Computes a session's share of each limited queue: an equal part, but no more than is free and no
--- less than the session is using.
+-- Computes and stores a session's share of each limited queue. A queue's limit is a number of
+-- *slots*, which the sessions that serve it divide among themselves.
 --
--- The remainder (everything, if sessions outnumber slots) goes to sessions with waiting work, one
--- per service first, and rotates among services every 30 seconds. No service starves, and identical
--- processes do not trade slots needlessly. A queue's pull clients together count as one session
--- while they have leased jobs or were recently refused a slot; each pull keeps its own share until
--- it is settled.
+-- A session gets an equal part, but no more than the others have left free. Its stored share is
+-- never less than the slots that it is using.
+--
+-- The division leaves a *remainder*, which is all slots if there are more sessions than slots. It
+-- goes to the sessions with waiting work. Sessions with the same subscriptions form a *service*.
+-- Each service gets one slot before any gets a second, and their order rotates every 30 seconds. So
+-- no service starves, and identical processes do not trade slots needlessly.
+--
+-- All pull clients of a queue together count as one session, while they have leased jobs or were
+-- recently refused a slot. Each pull keeps its own stored share until it is settled.
 --
 -- Parameters:
 --   :session       uuid
 --   :queues        text[]     whose rows `queues_lock` has locked
 --   :wanted        integer[]  for each queue, the jobs that the session runs, or that a pull wants
---   :pull_version  text       the `version` of pull sessions
+--   :pull_version  text       what the column `session.version` has for a pull
 --
 -- Indexes: queue_pkey, a_session_has_one_share, session_pkey. With a remainder, also job_next (four
 -- probes per subscription), or lane_turn and lane_call_due.
 -- One row per limited or paused queue: the session's slots, and whether the queue has a limit.
 -- Frequent: keeps its plan behind a pooler.
-with clients as materialized (
-  -- The id that stands for all pull clients together, and whether the caller is one (`ask`).
+with
+-- The id that stands for all pull clients together, and whether the caller is one of them.
+clients as materialized (
   select '00000000-0000-0000-0000-000000000000'::uuid as id,
     exists (
-      select from {schema}.session o where o.id = :session and o.version = :pull_version) as ask
+      select from {schema}.session o
+      where o.id = :session and o.version = :pull_version) as has_caller
 ),
 
 -- The current shares of live sessions. The column `queue_share.places` counts slots.
@@ -35,20 +42,21 @@ shares as materialized (
   group by h.queue, w.id
 ),
 
--- For each queue, its limit, and the slots that the caller wants and already uses.
+-- For each queue, its limit, and the slots that the caller wants and has already `taken`.
+-- `pulls_wait` says that pull clients were refused a slot lately, unless the caller is one.
 asked as materialized (
   select q.name, q.running_max,
     q.paused_at is not null as is_paused,
-    c.ask as is_pull,
-    case when c.ask then c.id else :session end as session_id,
+    c.has_caller as is_pull,
+    case when c.has_caller then c.id else :session end as session_id,
     a.wanted,
     case
-      when c.ask
+      when c.has_caller
         then coalesce(
           (select h.slots from shares h where h.queue = q.name and h.session_id = c.id), 0)
       else a.wanted
     end as taken,
-    not c.ask and q.pull_waited_at > now() - interval '30 seconds' as others_pull
+    not c.has_caller and q.pull_waited_at > now() - interval '30 seconds' as pulls_wait
   from unnest(:queues::text[], :wanted::integer[]) a(name, wanted)
   join {schema}.queue q on q.name = a.name
   cross join clients c
@@ -56,7 +64,7 @@ asked as materialized (
 
 -- The sessions that share each queue: the caller, the others with a share, and pull clients that
 -- were recently refused.
-living as materialized (
+sharing as materialized (
   select a.name as queue, a.session_id, 0 as slots
   from asked a
   union all
@@ -68,19 +76,19 @@ living as materialized (
   select a.name, c.id, 0
   from asked a
   cross join clients c
-  where a.others_pull
+  where a.pulls_wait
     and not exists (select from shares h where h.queue = a.name and h.session_id = c.id)
 ),
 
--- For each queue, the remainder of an equal division, and the slots that no other session has.
+-- For each queue, the number of sessions, the remainder, and the slots that no other session has.
 counted as materialized (
   select a.*, l.sessions,
-    a.running_max % l.sessions as left_over,
+    a.running_max % l.sessions as remainder,
     greatest(0, a.running_max - l.slots) as free
   from asked a
   cross join lateral (
     select count(*)::integer as sessions, sum(v.slots)::integer as slots
-    from living v
+    from sharing v
     where v.queue = a.name) l
 ),
 
@@ -88,7 +96,7 @@ counted as materialized (
 waiting as materialized (
   select s.id, s.queue
   from {schema}.subscription s
-  where s.queue = any(array(select c.name from counted c where c.left_over > 0 and not c.is_paused))
+  where s.queue = any(array(select c.name from counted c where c.remainder > 0 and not c.is_paused))
     and s.paused_at is null
     and s.deleted_at is null
     and case
@@ -107,8 +115,8 @@ waiting as materialized (
         select from {schema}.lane l
         where l.subscription_id = s.id and l.turn_at <= {now}
         order by l.turn_at limit 1)
-        -- Calls to a held or full lane pile up while its service has no slot, and may hide other
-        -- calls.
+        -- The wake-ups of a held or full lane pile up while its service has no slot, and may hide
+        -- those of other lanes. So 200 due wake-ups count as work, whatever their lanes.
         or exists (
           select from (
             select c.lane_id, row_number() over (order by c.due_at) as nth
@@ -122,7 +130,8 @@ waiting as materialized (
     end
 ),
 
--- The subscriptions that each session serves in those queues.
+-- For each session in those queues, the subscriptions that it `handles`. Pull clients handle the
+-- pull subscriptions, and all that a worker over HTTP has registered.
 serving as materialized (
   select l.queue, l.session_id,
     case
@@ -147,21 +156,20 @@ serving as materialized (
         where r.session_id = l.session_id
         order by s.id)
     end as handles
-  from living l
-  where l.queue = any(array(select c.name from counted c where c.left_over > 0))
+  from sharing l
+  where l.queue = any(array(select c.name from counted c where c.remainder > 0))
 ),
 
+-- The services of each queue, each with its `turn` in the current rotation.
 service as materialized (
-  -- Sessions with the same registrations form a service. A session with none in this queue is
-  -- assumed to have work: its subscriptions have moved to another queue, or its release does not
-  -- register sinks.
   select v.queue, v.handles, v.has_work,
     (row_number() over (partition by v.queue, v.has_work order by v.handles)
        + floor(extract(epoch from {now}) / 30)::bigint)
       % count(*) over (partition by v.queue, v.has_work) as turn
   from (
-    -- A queue's only service needs no search, which would read the entries that an old snapshot
-    -- keeps.
+    -- A service without registrations in this queue is assumed to have work: its subscriptions have
+    -- moved to another queue, or its release does not register sinks. So is a queue's only service,
+    -- which spares a search through the index entries that an old snapshot keeps.
     select d.queue, d.handles,
       d.handles = '{}'
         or count(*) over (partition by d.queue) = 1
@@ -170,7 +178,8 @@ service as materialized (
     from (select distinct s.queue, s.handles from serving s) d) v
 ),
 
--- The order in which sessions get a slot of the remainder.
+-- The order in which sessions get a slot of the remainder: those with work first, and among them
+-- the first session of each service, then the second of each, and so on.
 ranked as materialized (
   select v.queue, v.session_id,
     row_number()
@@ -181,7 +190,8 @@ ranked as materialized (
   join service s on s.queue = v.queue and s.handles = v.handles
 ),
 
--- The caller's share, and the slots that it gets.
+-- The caller's `share`, and the `slots` that it gets now. A pull gets what the other pulls have
+-- left of their common share, up to the number that it wants.
 judged as materialized (
   select c.name, c.is_pull, c.taken, c.running_max,
     case
@@ -193,12 +203,12 @@ judged as materialized (
   from counted c
   left join ranked r on r.queue = c.name and r.session_id = c.session_id
   cross join lateral (
-    select c.running_max / c.sessions + coalesce(r.rank <= c.left_over, false)::integer as fair) f
+    select c.running_max / c.sessions + coalesce(r.rank <= c.remainder, false)::integer as fair) f
   where c.is_paused or c.running_max is not null
 ),
 
 -- Stores the caller's share.
-kept as (
+stored as (
   insert into {schema}.queue_share as h (queue, session_id, places)
   select j.name, :session, case when j.is_pull then j.slots else greatest(j.taken, j.share) end
   from judged j
@@ -212,7 +222,7 @@ kept as (
 
 -- Records that a pull was refused, at most every ten seconds, so that other sessions leave it a
 -- share.
-noted as (
+refusal_noted as (
   update {schema}.queue q
   set pull_waited_at = now()
   from judged j

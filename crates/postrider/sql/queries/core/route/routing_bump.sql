@@ -1,5 +1,7 @@
--- Raises the routing version, and limits the events of a chunk so that a fan-out transaction stays
--- under 10,000 jobs. Called last in the transaction that changes the routing.
+-- Raises the routing version. Called last in the transaction that changes the routing.
+--
+-- Also sets `batch_max`, the most events for one fan-out, so that a fan-out creates at most 10,000
+-- jobs even if all its events are of the type with the most subscriptions.
 --
 -- Reads the whole of route.
 update {schema}.routing

@@ -1,4 +1,4 @@
--- The version of the routing: it grows with every change of types and subscriptions.
+-- Reads the routing version, which grows with every change of types and subscriptions.
 --
 -- Always one row.
 select version from {schema}.routing

@@ -1,5 +1,6 @@
--- The microseconds without a running engine since each of `:moments`. They are derived from a scan
--- of the sessions, which are few and kept for two weeks; earlier time counts as downtime.
+-- Measures for how many microseconds no engine has been running since each of `:moments`. That is
+-- derived from a scan of the sessions, which are few and kept for two weeks. Any earlier time
+-- counts as downtime.
 --
 -- A single run counts as running for a further day. Otherwise, under a scheduler, the outage of a
 -- receiver would never last long enough to fail a job or to disable an endpoint.
@@ -8,7 +9,9 @@
 --   :moments  timestamptz[]
 --
 -- One row per moment.
-with ran as materialized (
+with
+-- The periods in which some engine was running, as one multirange.
+ran as materialized (
   select range_agg(tstzrange(
     s.started_at,
     least(s.ended_at, s.expires_at)
@@ -17,17 +20,17 @@ with ran as materialized (
   where s.version <> 'pull' and s.started_at < least(s.ended_at, s.expires_at)
 )
 
+-- The downtime is the time since the moment, less the parts of those periods that lie within it.
 select w.since,
   greatest(
     0,
-    extract(
-      epoch from clock_timestamp()
-      - w.since
-      - coalesce(
+    extract(epoch from
+      clock_timestamp() - w.since - coalesce(
         (select sum(upper(r.part) - lower(r.part))
          from ran,
            unnest(
-             ran.times * tstzmultirange(tstzrange(
-               least(w.since, clock_timestamp()), clock_timestamp()))) r(part)),
-        interval '0')) * 1000000)::bigint as rest_us
+             ran.times * tstzmultirange(
+               tstzrange(least(w.since, clock_timestamp()), clock_timestamp()))) r(part)),
+        interval '0')
+    ) * 1000000)::bigint as rest_us
 from unnest(:moments) w(since)

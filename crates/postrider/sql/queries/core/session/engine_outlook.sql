@@ -1,5 +1,5 @@
--- Tells whether a single run of an engine may end, and when the next has work. It is one statement,
--- so that work cannot slip from a table not yet read to one already read.
+-- Tells whether a single run of an engine may end, and when the next single run will have work. It
+-- is one statement, so that work cannot slip from a table not yet read to one already read.
 --
 -- Parameters:
 --   :session  uuid     the engine's session
@@ -39,8 +39,8 @@ busy as materialized (
         or j.subscription_id in (select a.id from active a)))
 ),
 
--- A run waits up to a second for work that is *paced*, by a rate or by the pauses of a replay.
--- Otherwise each run would do only one piece of it.
+-- The times at which there is work. A single run waits up to a second for work that is *paced*, by
+-- a rate or by the pauses of a replay. Otherwise each single run would do only one piece of it.
 work(at, is_paced) as materialized (
   select w.at, w.condition = 'due_job'
   from due_work w
@@ -49,10 +49,7 @@ work(at, is_paced) as materialized (
 
   union all
 
-  -- A replay that has stopped advancing waits for jobs, which may not be due for hours.
-  select r.due_at, r.advanced_at > {now} - interval '3 seconds'
-  from {schema}.replay r
-  where :relays and r.finished_at is null and r.paused_at is null
+  {paced_replays(relays => :relays)}
 
   union all
 

@@ -3,7 +3,7 @@
 -- Parameters:
 --   :subscriptions    integer[]  those that the process has handlers for
 --   :sinks            text[]     the sinks that it delivers to
---   :watermark        bigint     that of its idle relay, or null to look for no owed event
+--   :watermark        bigint     the watermark of its idle relay, or null to look for no owed event
 --   :ended_within_us  bigint     how far back to look for ended sessions that still have jobs, or
 --                                null to look for nothing that concerns the rescue
 --
@@ -18,6 +18,7 @@ with {due_work(
   watermark => select :watermark,
   with_others => false)},
 
+-- The conditions on which the rescue has work.
 rescue(condition) as (
   select 'late_session'
   where (select min(s.expires_at) from {schema}.session s where s.ended_at is null) <= now()
@@ -25,7 +26,8 @@ rescue(condition) as (
 
   union all
 
-  -- `silent_end.sql` decides whether such a backend is ours, and in anybody's way.
+  -- A backend has been unable to send its result for 30 seconds. `silent_end` decides whether it
+  -- is one of Postrider's, and whether it blocks anybody.
   select 'silent_client'
   where exists (
     select from pg_stat_get_activity(null) a
@@ -46,8 +48,9 @@ unbounded(indexes) as (
 )
 
 select
-  -- The backend's count includes earlier statements, so it is read before and after the scans.
-  -- Columns are computed in their order.
+  -- The engine paces its polls by the number of index entries that they read. The backend's count
+  -- includes earlier statements, so it is read before and after the scans. Columns are computed in
+  -- their order.
   (select sum(pg_stat_get_xact_tuples_returned(i))::bigint from unbounded u, unnest(u.indexes) i)
     as entries_before,
 
@@ -57,18 +60,17 @@ select
     select r.condition from rescue r where (select :ended_within_us) is not null
     union all
     select 'unnoted_job'
-    where exists (
-      select from {schema}.periodic p where p.last_state is null and p.last_job_id is not null)
+    where {has_unnoted_periodic_job}
     union all
     select 'backlog_limit' where exists (select from {schema}.backlog_limit)
   ) as conditions,
 
   (select last_value - (not is_called)::integer from {schema}.event_seq) as newest_seq,
-  exists (select from {schema}.awaited_type) as has_awaited_types,
+  {has_awaited_types} as has_awaited_types,
   current_setting('transaction_read_only')::boolean as is_read_only,
 
-  -- Changes with anything that a worker keeps in memory: sinks, lanes, the limits of queues, and
-  -- the owners of streams.
+  -- A fingerprint, which changes with anything that a worker keeps in memory: sinks, lanes, the
+  -- limits of queues, and the owners of streams.
   concat(
     (select r.version from {schema}.routing r),
     array(
@@ -90,5 +92,6 @@ select
   (select sum(pg_stat_get_xact_tuples_returned(i))::bigint from unbounded u, unnest(u.indexes) i)
     as entries_after,
 
-  -- Comes last, because no relay can become the leader from here until the statement ends.
+  -- The leader holds this lock exclusively. The test comes last, because no relay can become the
+  -- leader from here until the statement ends.
   not pg_try_advisory_xact_lock_shared({duty_key}) as has_leader

@@ -15,6 +15,7 @@ with {watermark_checkpoint},
   watermark => select seq from watermark,
   with_others => true)}
 
+-- The subscriptions with due jobs for which the engine has no handler or sink.
 select format('%s (%s)', s.name, coalesce(s.custom_sink, s.sink)) as work
 from next_job j
 join {schema}.subscription s on s.id = j.id
@@ -22,6 +23,7 @@ where j.is_own is not true and j.at <= {now}
 
 union all
 
+-- The due work of a relay, if the engine runs none.
 select case w.condition
   when 'owed_event' then 'events (relay)'
   when 'periodic_tick' then 'periodic jobs (relay)'

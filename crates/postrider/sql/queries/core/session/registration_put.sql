@@ -4,7 +4,7 @@
 --   :session          uuid
 --   :subscription_id  integer
 --   :globs            text[]
---   :version          integer  of the process's declaration
+--   :version          integer  the workflow version that the process declares
 insert into {schema}.registration (session_id, subscription_id, globs, version)
 values (:session, :subscription_id, :globs, :version)
 on conflict (session_id, subscription_id) do update

@@ -1,6 +1,8 @@
--- Records which sink subscriptions of limited queues a session serves, so that `queues_share` gives
--- it turns for their jobs alone. Custom sinks register in every queue, because few processes have
--- them.
+-- Registers the subscriptions to sinks that a session serves, and removes those that it has closed.
+--
+-- One to a built-in sink is registered only if its queue is limited, so that `queues_share` can see
+-- whether the session has work there. One to a custom sink is always registered, because few
+-- processes have that sink.
 --
 -- Parameters:
 --   :session           uuid
@@ -13,7 +15,7 @@ with closed as (
   using {schema}.subscription s
   where r.session_id = :session
     and r.subscription_id <> all(:subscription_ids)
-    -- One with globs belongs to the app that declares the subscription.
+    -- A registration with globs belongs to the app that declares the subscription.
     and r.globs = '{}'
     and s.id = r.subscription_id
     and coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) not in (

@@ -1,4 +1,4 @@
--- Counts the live processes that handle each subscription, by the version of their code.
+-- Counts the live processes that handle each subscription, by their workflow version.
 --
 -- Indexes: session_live, a_session_registers_once.
 select r.subscription_id, r.version, count(*) as workers

@@ -1,4 +1,4 @@
--- Whether a session has not ended.
+-- Tells whether a session is live, which means that it has not ended.
 --
 -- Parameters:
 --   :session  uuid

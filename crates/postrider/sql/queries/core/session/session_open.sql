@@ -3,13 +3,13 @@
 -- Parameters:
 --   :id              uuid
 --   :name            text
---   :version         text     of the program
+--   :version         text     the release of the program
 --   :runs_relay      boolean
 --   :lease_us        bigint
 --   :master_key_ids  text[]
 --   :host            text
 --   :sinks           text[]   the kinds of sinks that the process has
---   :is_piped        boolean  whether its handlers are piped
+--   :is_piped        boolean  whether its handlers run in the parent of `postrider pipe`
 --
 -- Index: session_pkey.
 -- Always one row: when the session was opened, and when the server was started.

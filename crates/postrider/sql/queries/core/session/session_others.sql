@@ -1,8 +1,10 @@
--- Whether another relay may have crashed recently: its session was lost within ten minutes, or it
--- missed a renewal (due every third of a lease, with two seconds of grace). Live relays on other
--- hosts are not suspect. `neighbour_ids` and `neighbour_names` list the other live relays on this
--- host (the part of the name before the colon). The caller checks their processes, because a
--- supervisor may restart a relay before any renewal is missed.
+-- Tells whether another relay may have crashed recently. A relay is `suspect` if its session was
+-- lost within the last ten minutes, or if it has missed a renewal. Renewals are due every third of
+-- a lease, and get two seconds of grace.
+--
+-- A supervisor may restart a crashed relay before any renewal is missed. So `neighbour_ids` and
+-- `neighbour_names` list the other live relays on this host, and the caller checks that their
+-- processes exist. The host is the part of a session's name before the colon.
 --
 -- Parameters:
 --   :session   uuid    the caller's

@@ -1,5 +1,5 @@
--- What sessions serve and run. Handlers and workers register, an engine names its kinds of sinks,
--- and a pull without a worker names its subscription. `is_cut` says that more jobs may run.
+-- Reports what each of some sessions serves, and which jobs it runs. `is_cut` says that more jobs
+-- may be running than were counted.
 --
 -- Parameters:
 --   :count_max  bigint   the most leased job ids to look up
@@ -16,6 +16,7 @@ asked as materialized (
 
 -- The subscriptions that each session serves.
 served as (
+  -- Handlers and workers register.
   select r.session_id, r.subscription_id
   from {schema}.registration r
   where r.session_id = any(:sessions)
@@ -27,6 +28,7 @@ served as (
   join {schema}.subscription s on s.sink = 'webhook' and s.custom_sink is null
   where r.session_id = any(:sessions)
   union
+  -- An engine lists the kinds of sinks that it has.
   select o.id, s.id
   from asked o
   cross join unnest(o.sinks) k(sink)
@@ -34,6 +36,7 @@ served as (
     on coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) = k.sink
   where (s.id = any(o.unopened_sinks)) is not true
   union
+  -- A pull without a worker has the subscription's name in that of its session.
   select o.id, s.id
   from asked o
   join {schema}.subscription s on 'pull ' || s.name = o.name

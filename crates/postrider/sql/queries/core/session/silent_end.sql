@@ -2,11 +2,16 @@
 -- relay's leadership. No PostgreSQL timeout ends a statement whose result is not being read, or a
 -- dead connection on a Unix socket.
 --
--- Backends of a lost session are found by the advisory lock from `mark.sql`; behind a pooler in
--- transaction mode, only handler transactions hold that lock. A process that has since opened a new
--- session is spared, having cleaned up itself. Any other tagged backend, such as an
--- administrator's, is terminated once its client has not read for 30 seconds and it blocks another
--- session. Only backends that the current role may signal are affected.
+-- Each backend of Postrider holds an advisory lock whose key has the first 32 bits of its session's
+-- id; see `session/mark.sql`. Behind a pooler in transaction mode, only the transactions of
+-- handlers hold it. Of the backends with that lock, two kinds are terminated:
+--
+-- - Those of a lost session. A process that has since opened a new session is spared, because it
+--   has cleaned up itself.
+-- - Any other, such as an administrator's, whose client has not read for 30 seconds while it blocks
+--   another backend.
+--
+-- Only backends that the current role may signal are affected.
 --
 -- Parameters:
 --   :lost_sessions  uuid[]
@@ -16,6 +21,7 @@ select count(pg_terminate_backend(a.pid)) as ended
 from pg_locks l
 join pg_stat_activity a on a.pid = l.pid
 where l.locktype = 'advisory'
+  -- The lock's key is two integers, which appear as `classid` and `objid`.
   and l.objsubid = 2
   and l.classid = ({mark_class})::integer::oid
   and l.granted

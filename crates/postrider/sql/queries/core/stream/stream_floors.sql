@@ -1,4 +1,6 @@
--- Raises the floors of the shared lanes of some streams, which otherwise only their claims do.
+-- Raises the floors of the shared lanes of some streams. A floor is the place below which the lane
+-- has no row. Otherwise only claims raise it, and a stream that gets its jobs from the fan-out
+-- makes none.
 --
 -- Parameters:
 --   :subscriptions  integer[]

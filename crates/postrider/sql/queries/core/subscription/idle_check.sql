@@ -19,7 +19,8 @@ moment as materialized (
 idle as materialized (
   select array_agg(s.id) as ids,
     array_agg(
-      (extract(epoch from least(j.at, m.at + interval '1 hour') - m.at) * 1000000)::bigint) as us
+      (extract(epoch from least(j.at, m.at + interval '1 hour') - m.at) * 1000000)::bigint)
+      as idle_us
   from {schema}.subscription s
   cross join moment m
   left join next_job j on j.id = s.id
@@ -29,15 +30,16 @@ idle as materialized (
     and (j.at is null or j.at > m.at)
 )
 
--- The backend's count of index entries includes earlier statements, so it is read before and after
--- the scans. Columns are computed in their order.
+-- The engine paces these checks by the number of index entries that they read. The backend's count
+-- includes earlier statements, so it is read before and after the scans. Columns are computed in
+-- their order.
 select
   pg_stat_get_xact_tuples_returned('{schema_in_literal}.job_next'::regclass)
     + pg_stat_get_xact_tuples_returned('{schema_in_literal}.lane_turn'::regclass)
     + pg_stat_get_xact_tuples_returned('{schema_in_literal}.lane_call_due'::regclass)
     as entries_before,
   (select coalesce(i.ids, '{}') from idle i) as ids,
-  (select coalesce(i.us, '{}') from idle i) as idle_us,
+  (select coalesce(i.idle_us, '{}') from idle i) as idle_us,
   pg_stat_get_xact_tuples_returned('{schema_in_literal}.job_next'::regclass)
     + pg_stat_get_xact_tuples_returned('{schema_in_literal}.lane_turn'::regclass)
     + pg_stat_get_xact_tuples_returned('{schema_in_literal}.lane_call_due'::regclass)

@@ -28,11 +28,13 @@ select s.id,
           rows_max => (select :count_max + 1))}) c)
   end::bigint as jobs
 from by_index b
+-- Each subscription with the number of its running jobs, which have index entries too.
 cross join (
   select s.id, count(r.id) as running
   from unnest(:subscriptions) s(id)
   left join running r on r.subscription_id = s.id and r.due_at <= {now}
   group by s.id) s
+-- The count from the index.
 cross join lateral (
   select count(*) - s.running as jobs
   from (

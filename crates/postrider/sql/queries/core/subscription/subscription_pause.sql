@@ -7,15 +7,7 @@
 --
 -- No row: there is no such subscription.
 with backfill as (
-  update {schema}.replay r
-  set keeps_paused = :pause
-  from {schema}.subscription s
-  where s.name = :name
-    and s.deleted_at is null
-    and r.subscription_id = s.id
-    and r.is_backfill
-    and r.finished_at is null
-  returning r.id
+  {pause_after_backfill(name => :name, pause => :pause)}
 )
 
 update {schema}.subscription s

@@ -1,4 +1,4 @@
--- Updates a subscription's declaration, if it differs and its version is not lower.
+-- Updates a subscription's declaration, if it differs and its `version` is not lower.
 --
 -- Parameters, beside those of `subscription_declaration`:
 --   :id  integer

@@ -1,4 +1,4 @@
--- Notes which version of an app a session runs.
+-- Notes that a session runs an app, and which objects its app version declares.
 --
 -- Parameters:
 --   :session  uuid

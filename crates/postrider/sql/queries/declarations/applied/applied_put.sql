@@ -8,7 +8,9 @@
 --
 -- Index: a_file_has_a_name_once. No row: the file already has an endpoint of this name, or the
 -- object is gone, or it is a retention rule, which stores the name of its file itself.
-with of_rule as (
+with
+-- A retention rule has no row in `applied`.
+of_rule as (
   update {schema}.retention_rule r
   set plan_file = :file
   where :section = 'retention' and r.glob = :name
@@ -19,6 +21,7 @@ insert into {schema}.applied as a (
 )
 select :file, :section, :name, m.subscription_id, m.periodic_id, m.endpoint_id, m.watch_id
 from (
+  -- The object's id, in the column for its section.
   select
     case
       when :section in ('subscriptions', 'kinds')

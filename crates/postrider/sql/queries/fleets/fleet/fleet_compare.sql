@@ -4,7 +4,9 @@
 -- they suit one database's load.
 --
 -- The tables are small.
-with declared(sort, name, settings) as (
+with
+-- Each declaration with its sort, its name and its settings as JSON.
+declared(sort, name, settings) as (
   select 'type', t.type collate "default",
     to_jsonb(t) - '{description, declared_at, broken, texts, rules, is_limited}'::text[]
   from {schema}.event_type t
@@ -77,6 +79,8 @@ with declared(sort, name, settings) as (
   where w.timer is not null
 )
 
+-- Each sealed value is replaced by the word "sealed" before the hash is taken, and is listed in
+-- `secrets` instead.
 select d.sort, d.name,
   sha256(
     convert_to(

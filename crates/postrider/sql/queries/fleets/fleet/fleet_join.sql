@@ -1,7 +1,8 @@
 -- Adds the declarations of a fleet's main database that this database lacks, and records that it
--- has joined. It has not joined while it lacks endpoints, sources or watches of a plan file: those
--- need their secrets and tables, so only `apply` creates them. Pauses are not copied. The caller
--- holds the routing lock.
+-- has joined. Pauses are not copied. The caller holds the routing lock.
+--
+-- The database does not count as joined while it lacks an endpoint, a source or a watch of a plan
+-- file. Those need their secrets and tables, so only `apply` can create them.
 --
 -- Parameters:
 --   :declarations  jsonb  the result of fleet_declarations
@@ -31,7 +32,8 @@ subscriptions as (
     version, source, lane_by, lane_running_max, lane_on_failure, lane_rate_jobs, lane_rate_per_ms,
     settings, custom_sink, batch_max, discard_event, cancel_event, is_pipelined, former_names
   from jsonb_populate_recordset(null::{schema}.subscription, :declarations -> 'subscriptions') m
-  -- One that this database has under another of its names would get each event twice.
+  -- Leaves out a subscription that this database has under another of its names, because each event
+  -- would then be delivered twice.
   where not exists (
     select from {schema}.subscription own
     where own.deleted_at is null
@@ -100,10 +102,12 @@ settings as (
     installation
   ) = (
     select events.retention,
+      -- The inbox must outlive the events and their discarded jobs, and the idempotency window.
       greatest(m.inbox_retention, events.retention + m.discarded_retention, m.idempotency_window),
       m.data_bytes_max, m.undeclared_types, m.idempotency_window, m.completed_retention,
       m.discarded_retention, m.alert_owed_max, m.alert_owed_age_max_s, m.alert_discarded_max,
       m.alert_held_max_s, m.alert_notifications_max_percent, m.alert_pinned_max, m.installation
+    -- `m` is this database's row, with the main database's values in place of the defaults.
     from jsonb_populate_record(
       own,
       (

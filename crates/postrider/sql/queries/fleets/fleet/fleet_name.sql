@@ -1,7 +1,8 @@
 -- Reads the name under which this database has joined a fleet.
 --
--- The table has one row at most. No row: the database has joined no fleet. Neither has the copy of
--- a template that had joined one, which `functions/adoption/adopt_ids.sql` shows how to recognize.
+-- The table has one row at most. No row: the database has joined no fleet, or is only a copy of a
+-- template that had joined one. In such a copy, the name and the oid of the database differ from
+-- the stored ones, but the oid of a table is the same.
 select j.name
 from {schema}.fleet_join j
 cross join (select {database_home} as home) here

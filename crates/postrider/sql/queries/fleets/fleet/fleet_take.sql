@@ -7,7 +7,9 @@
 --   :even_if_owned  boolean  whether to take the lease from a live session too
 --
 -- Indexes: the primary keys. No row: another process keeps the lease.
-with taken as (
+with
+-- Takes the lease if it is free, if its session is not live, or if `:even_if_owned` says so.
+taken as (
   insert into {schema}.fleet_lease as l (service, session_id)
   values (:service, :session_id)
   on conflict (service) do update
@@ -18,13 +20,17 @@ with taken as (
       where s.id = l.session_id and s.ended_at is null and s.expires_at > now()
     )
   returning l.service
-), ended as (
+),
+
+-- Ends the previous session. The statement's snapshot still shows it in `fleet_lease`.
+ended as (
   update {schema}.session s
   set ended_at = clock_timestamp(), end_reason = 'stopped'
   from taken
   join {schema}.fleet_lease before using (service)
   where s.id = before.session_id and s.ended_at is null
 )
+
 select d.oid
 from taken, pg_database d
 where d.datname = current_database()

@@ -9,7 +9,15 @@
 --   :late_us      bigint   how long before its expiry a session counts as late
 --   :count_max    bigint   where a count stops; it is one higher if there are more
 --
--- Indexes: those of the part `due_work`. No row: the lease is lost.
+-- Indexes: those of the part `due_work`.
+--
+-- No row: the lease is lost. Otherwise one row:
+--   work_in_us    the time until the next work, a day at most
+--   condition     the name of that work, as in `due_work`
+--   needs_rescue  whether a session is late, or has ended with leased jobs
+--   owed, due     the numbers of owed events and of due jobs
+--   lag_ms        for how long the oldest of those has waited
+--   alerts        the number of active alerts
 with {watermark_checkpoint},
 
 {due_work(
@@ -53,6 +61,7 @@ abandoned as (
   )
 ),
 
+-- The number of owed events, and the time of the oldest.
 owed as materialized (
   select count(*) as events, min(o.occurred_at) as at
   from (
@@ -63,7 +72,8 @@ owed as materialized (
   ) o
 ),
 
--- When a session will be late, or now if an ended session still has leased jobs.
+-- When the first session will be late, or now if an ended session still has leased jobs. A pull is
+-- late only when it expires. The sessions of a fleet's leases need no rescue.
 rescue as materialized (
   select least(
     (
@@ -124,7 +134,7 @@ select
         - least(owner.at, o.at, (select min(j.at) from next_job j where isfinite(j.at)))
     ) * 1000
   )::bigint as lag_ms,
-  (select count(*) from {schema}.alert a where a.cleared_at is null) as alerts
+  {count_active_alerts} as alerts
 from owner
 cross join owed o
 left join first_work w on true

@@ -1,5 +1,6 @@
 -- Completes whole batches, at a cost that does not grow with their jobs, and deletes the leases
--- that had no other job. A batch of the same size has the same jobs, because it can only shrink.
+-- that had no other job. A batch can only shrink, so one with the expected size has the expected
+-- jobs.
 --
 -- Parameters:
 --   :ids      bigint[]    the rows of the batches, which may also be single jobs
@@ -7,9 +8,11 @@
 --   :sizes    smallint[]  the number of jobs that each is expected to have
 --   :session  uuid        the session that ran them
 --
--- Indexes: job_pkey, lease_pkey. One row for each batch, with whether its lease was deleted. No row
--- at all if any batch is locked, was split or has a stale token: it may have earlier jobs of a key
--- than another, and a crash must not leave those to be repeated alone.
+-- Indexes: job_pkey, lease_pkey. One row for each batch, with whether its lease was deleted.
+--
+-- No row at all, and no change, if any batch is locked, was split or has a stale token. That batch
+-- may have earlier jobs of a key than the others. If only the others were completed, a crash would
+-- repeat the earlier jobs after the later ones.
 -- Frequent: keeps its plan behind a pooler.
 with
 -- Locks the batches that are unchanged and still leased. It waits for none, because it may be part
@@ -17,7 +20,8 @@ with
 whole as materialized (
   select j.id
   from (
-    select unnest((select :ids)) as id, unnest((select :tokens)) as token,
+    select unnest((select :ids)) as id,
+      unnest((select :tokens)) as token,
       unnest((select :sizes)) as size) w
   cross join lateral (
     select j.id
@@ -29,7 +33,9 @@ whole as materialized (
   where (select l.session_id from {schema}.lease l where l.token = w.token) = :session
 ),
 
-gone as (
+-- Deletes the batches, if all of them are whole. `keep_batches_whole` is called for its effect:
+-- without it, deleting a row would end only its first job.
+deleted as (
   delete from {schema}.job j
   where j.id = any(array(select id from whole))
     and (select count(*) from whole) = cardinality(:ids)
@@ -38,8 +44,8 @@ gone as (
 ),
 
 -- Writes each batch to the history as one row.
-kept as (
-  {record_completed(jobs => gone, session => :session)}
+in_history as (
+  {record_completed(jobs => deleted, session => :session)}
 ),
 
 -- Deletes the leases whose jobs were all in these batches.
@@ -47,9 +53,9 @@ released as (
   delete from {schema}.lease l
   where l.token = any((select :tokens)::bigint[])
     and cardinality(l.job_ids)
-      = (select sum(coalesce(g.batch_size, 1)) from gone g where g.lease_token = l.token)
+      = (select sum(coalesce(g.batch_size, 1)) from deleted g where g.lease_token = l.token)
   returning l.token
 )
 
 select id, lease_token in (select token from released) as is_released
-from gone
+from deleted

@@ -16,5 +16,5 @@ with {delete_completed(
   session => :session,
   emptied_tokens => :emptied_tokens)}
 
-{record_completed(jobs => gone, session => :session)}
+{record_completed(jobs => completed, session => :session)}
 returning id

@@ -19,7 +19,7 @@ with result as materialized (
 ),
 
 -- Deletes the jobs that are still leased under their tokens.
-gone as (
+deleted as (
   delete from {schema}.job j
   where j.id = any(:ids)
     and (j.id, j.lease_token) in (select id, token from result)
@@ -35,18 +35,19 @@ gone as (
 
 -- Each of those jobs with its result.
 ended as not materialized (
-  select g.*, r.state::{schema}.job_state as final_state, r.error,
-    -- A job that was to be skipped, deleted or erased is that, also if it has failed meanwhile.
+  select d.*, r.state::{schema}.job_state as final_state, r.error,
+    -- A job that was asked to stop by a skip, a deletion or an erasure ends for that reason, even
+    -- if its attempt has failed meanwhile.
     case
-      when g.cancel_requested_at is not null and {reason_to_stop(job => g)} <> 'cancelled'
-        then g.ended_because
+      when d.cancel_requested_at is not null and {reason_to_stop(job => d)} <> 'cancelled'
+        then d.ended_because
       else r.reason::{schema}.end_reason
     end as final_reason
-  from gone g
-  join result r on r.id = g.id and r.token = g.lease_token
+  from deleted d
+  join result r on r.id = d.id and r.token = d.lease_token
 ),
 
-kept as (
+in_history as (
   {end_jobs(
     jobs => ended,
     state => j.final_state,
@@ -60,11 +61,11 @@ kept as (
 logged as (
   insert into {schema}.job_attempt
     (job_id, attempt, started_at, finished_at, session_id, outcome, ended_because, error, report)
-  select g.id, g.attempt, g.started_at, {now}, :session, r.state, r.reason::{schema}.end_reason,
+  select d.id, d.attempt, d.started_at, {now}, :session, r.state, r.reason::{schema}.end_reason,
     r.error, r.report
-  from gone g
-  join result r on r.id = g.id and r.token = g.lease_token
+  from deleted d
+  join result r on r.id = d.id and r.token = d.lease_token
 )
 
 select id
-from gone
+from deleted

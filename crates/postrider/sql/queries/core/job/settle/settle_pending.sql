@@ -1,15 +1,18 @@
 -- Makes running jobs pending again after an error, snooze or stop, and logs their attempts. A job
 -- that was asked to stop is cancelled instead.
 --
--- Only the outcome 'retry' uses an attempt. 'unstarted' is not logged, and 'unreached' is logged as
--- 'snoozed' with its error. A run that ended with its worker adds to `crashes`, and one that its
--- handler ended clears them.
+-- The outcome of each job is one of these, and only 'retry' uses up an attempt:
+--   retry      the attempt has failed
+--   snoozed    the job has asked to run later
+--   unreached  the receiver could not be reached; logged as 'snoozed', with its error
+--   released   the attempt was stopped
+--   unstarted  the job never reached its consumer; not logged
 --
 -- Parameters:
 --   :ids        bigint[]  the jobs
 --   :tokens     bigint[]  the lease of each
 --   :delays_us  bigint[]  the time until each is due
---   :outcomes   text[]    for each, 'retry', 'snoozed', 'unreached', 'released' or 'unstarted'
+--   :outcomes   text[]    the outcome of each
 --   :reasons    text[]    why each attempt has ended
 --   :errors     text[]    the error of each, or null
 --   :session    uuid      the session that ran them
@@ -48,8 +51,8 @@ locked as materialized (
   for no key update of j
 ),
 
--- The outcomes without their reports, which can be large, because `back` reads this once for each
--- job.
+-- The outcomes without their reports, which can be large, because `returned` reads this once for
+-- each job.
 decided as materialized (
   select k.id, k.delay, k.outcome, k.reason, k.error, k.report is not null as has_report
   from locked k
@@ -57,33 +60,43 @@ decided as materialized (
 
 -- Makes the jobs pending. It uses a subquery, because a join would read all of `job` if the table
 -- was empty when it was last analyzed.
-back as (
+returned as (
   update {schema}.job j
   set state = 'pending',
     lease_token = null,
     started_at = null,
     (start_by, due_at, attempt, crashes, unreached_since, ended_because, last_error) = (
       select
-        -- A debounced job that waits for its predecessor has not reached its handler.
+        -- start_by: the deadline to start remains if the job has not reached its handler. Neither
+        -- has a debounced job that waits for its predecessor.
         case when k.outcome = 'unstarted' or j.behind_job_id is not null then j.start_by end,
+
+        -- due_at: the unstarted rest of a batch keeps its due time, and so its position among the
+        -- due jobs.
         case
-          -- The unstarted rest of a batch keeps its due time, and so its position among the due
-          -- jobs.
           when k.outcome = 'unstarted' and current_setting('postrider.batches', true) = 'whole'
             then j.due_at
           else now() + (:clock_shift + k.delay) * interval '1 microsecond'
         end,
+
+        -- attempt: the claim has counted it, so every other outcome gives it back.
         case when k.outcome = 'retry' then j.attempt else j.attempt - 1 end,
+
+        -- crashes: an attempt that died with its worker adds one. One that its handler has ended
+        -- clears them.
         case
           when k.reason = 'crashed' then least(coalesce(j.crashes, 0) + 1, 100)
           when k.outcome not in ('retry', 'snoozed') then j.crashes
         end,
+
+        -- unreached_since: cleared once the receiver has answered. A snooze without a report may
+        -- come from the engine, and says nothing about the receiver.
         case
           when k.outcome = 'unreached' then coalesce(j.unreached_since, j.started_at)
-          -- A snooze without a report may come from the engine, and says nothing about the
-          -- receiver.
           when k.outcome <> 'retry' and not k.has_report then j.unreached_since
         end,
+
+        -- ended_because and last_error
         case when k.outcome = 'unstarted' then j.ended_because else k.reason end,
         coalesce(k.error, j.last_error)
       from decided k
@@ -93,16 +106,16 @@ back as (
 ),
 
 -- Deletes the jobs that were asked to stop.
-gone as (
+deleted as (
   delete from {schema}.job j
   where j.id = any(array(select k.id from locked k where k.cancelled))
   returning j.*
 ),
 
 -- Writes those to the history as cancelled.
-kept as (
+in_history as (
   {end_jobs(
-    jobs => gone,
+    jobs => deleted,
     state => 'cancelled',
     at => {now},
     reason => {reason_to_stop(job => j)},

@@ -17,7 +17,7 @@ with {delete_completed(
   emptied_tokens => :emptied_tokens)}
 
 {record_completed(
-  jobs => gone,
+  jobs => completed,
   session => :session,
   output => :outputs[
     {position_of_job(id => j.id, token => j.lease_token, ids => :ids, tokens => :tokens)}])}
