@@ -344,6 +344,7 @@ const FUNCTIONS: &[&str] = &[
     function!("replays/past"),
     function!("replays/replay"),
     function!("retention/maintenance"),
+    function!("retention/default_partition"),
     function!("retention/retention_rules"),
     function!("retention/retention"),
     function!("steps/scan_position"),

@@ -1,34 +1,49 @@
--- Retention: drops expired days whole, keeping the rows that are still needed. The entry points are
--- SECURITY DEFINER. They use no temporary tables, which their owner may not be allowed to create.
+-- Drops expired days as whole partitions, but keeps the rows that are still needed.
+--
+-- Terms:
+-- - An event is *pinned* if it must outlive its day: it is owed, its fan-out is failing or
+--   poisoned, or it has a job that is unfinished or can be retried.
+-- - A type is *retained* on a day if its events of that day have not expired, because a rule keeps
+--   them longer. `retention_rules.sql` copies those.
+-- - A day's *copy* is the tables `event_YYYYMMDD_kept` and `fanout_YYYYMMDD_kept`. The pinned and
+--   the retained events are gathered there, without blocking anybody, before the day is dropped.
+-- - A *late* event is one that became pinned too late to be in the copy.
+--
+-- The entry points, `expire_event_day` and `drop_history_day`, are SECURITY DEFINER. They use no
+-- temporary tables, which their owner may not be allowed to create.
 
--- Lists the pinned events, which must outlive their partition: owed, failing or poisoned events,
--- and those with a job that is unfinished or can be retried.
+-- Lists the pinned events of a period.
 create or replace function {schema}.pinned_events(lower_bound timestamptz, upper_bound timestamptz)
   returns table (seq bigint, occurred_at timestamptz) language sql stable
   set search_path = pg_catalog, pg_temp as $$
-  select o.seq, o.occurred_at from {schema}.owed o
-    where o.occurred_at >= lower_bound and o.occurred_at < upper_bound
+  select o.seq, o.occurred_at
+  from {schema}.owed o
+  where o.occurred_at >= lower_bound and o.occurred_at < upper_bound
   union
-  select f.seq, f.occurred_at from {schema}.fanout_failure f
-    where f.occurred_at >= lower_bound and f.occurred_at < upper_bound
+  select f.seq, f.occurred_at
+  from {schema}.fanout_failure f
+  where f.occurred_at >= lower_bound and f.occurred_at < upper_bound
   union
-  select j.event_seq, j.event_occurred_at from {schema}.job j
-    where j.event_occurred_at >= lower_bound and j.event_occurred_at < upper_bound
+  select j.event_seq, j.event_occurred_at
+  from {schema}.job j
+  where j.event_occurred_at >= lower_bound and j.event_occurred_at < upper_bound
   union
-  select h.event_seq, h.event_occurred_at from {schema}.job_discarded h
-    join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
-    where h.event_occurred_at >= lower_bound and h.event_occurred_at < upper_bound
+  select h.event_seq, h.event_occurred_at
+  from {schema}.job_discarded h
+  join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
+  where h.event_occurred_at >= lower_bound and h.event_occurred_at < upper_bound
 $$;
 
 -- Returns the qualified name of the partition of `parent` for a day, or null if there is none.
 create or replace function {schema}.partition_of(parent text, day date) returns text
   language sql stable as $$
-  select p.name from format('%s.%I', {schema_literal}, parent || to_char(day, '_YYYYMMDD')) p(name)
+  select p.name
+  from format('%s.%I', {schema_literal}, parent || to_char(day, '_YYYYMMDD')) p(name)
   join pg_class c on c.oid = to_regclass(p.name) and c.relispartition
 $$;
 
--- Copies a day's pinned events into side tables without blocking, 20,000 per call. Returns whether
--- the copy is complete.
+-- Adds a day's pinned events to its copy, and then their fan-out records, 20,000 rows per call.
+-- Returns whether the copy is complete.
 create or replace function {schema}.copy_pinned(day date) returns boolean
   language plpgsql as $$
 declare
@@ -38,18 +53,24 @@ declare
 begin
   foreach parent in array array['event', 'fanout'] loop
     continue when {schema}.partition_of(parent, day) is null;
+
     copy := format('%s_%s_kept', parent, to_char(day, 'YYYYMMDD'));
     if to_regclass(format('%s.%I', {schema_literal}, copy)) is null then
       perform {schema}.make_day(parent, 'occurred_at', copy, day);
     end if;
 
-    execute format('insert into %1$s.%2$I select e.* from %3$s e
-        join %1$s.pinned_events($1, $2) p on p.seq = e.seq
-        where not exists (select from %1$s.%2$I c where c.seq = e.seq)
-        order by e.seq limit 20000',
+    execute format(
+      'insert into %1$s.%2$I
+       select e.*
+       from %3$s e
+       join %1$s.pinned_events($1, $2) p on p.seq = e.seq
+       where not exists (select from %1$s.%2$I c where c.seq = e.seq)
+       order by e.seq
+       limit 20000',
       {schema_literal}, copy, {schema}.partition_of(parent, day))
       using day::timestamptz, (day + 1)::timestamptz;
     get diagnostics copied = row_count;
+
     if copied = 20000 then
       return false;
     end if;
@@ -59,38 +80,48 @@ begin
 end
 $$;
 
--- Lists up to 100,001 copied events whose fan-out record is not in the copy. The `retained` types
--- are left out, because the day's inventory lists those.
+-- Lists up to 100,001 events of a day's copy whose fan-out record is not in the copy. It leaves out
+-- the `retained` types, because `day_inventory.owed` lists such events of those.
 create or replace function {schema}.copied_without_fanout(day date, retained text[])
   returns bigint[] language plpgsql as $$
 declare
   seqs bigint[];
 begin
   if {schema}.partition_of('fanout', day) is not null then
-    execute format('select array(select e.seq from %1$s.event_%2$s_kept e
-        where e.type <> all($1) and not exists (select from %1$s.fanout_%2$s_kept f where f.seq = e.seq)
-        limit 100001)', {schema_literal}, to_char(day, 'YYYYMMDD')) into seqs using retained;
+    execute format(
+      'select array(
+         select e.seq
+         from %1$s.event_%2$s_kept e
+         where e.type <> all($1)
+           and not exists (select from %1$s.fanout_%2$s_kept f where f.seq = e.seq)
+         limit 100001)',
+      {schema_literal}, to_char(day, 'YYYYMMDD'))
+      into seqs using retained;
   end if;
+
   return seqs;
 end
 $$;
 
--- Replaces a day's partition of `parent` with the copied rows plus the events in `late`. They form
--- the day's new partition if `is_much`, and otherwise go into the default partition.
+-- Drops a day's partition of `parent`, but keeps the rows of its copy and those of the `late`
+-- events. If `is_much`, the copy becomes the day's new partition. Otherwise the rows go into the
+-- default partition. The caller has locked `parent`.
 create or replace function {schema}.replace_day(
   parent text, day date, late bigint[], is_much boolean)
   returns void language plpgsql as $$
 declare
-  old text := {schema}.partition_of(parent, day);
+  old_partition text := {schema}.partition_of(parent, day);
   name text := format('%s_%s', parent, to_char(day, 'YYYYMMDD'));
   copy text := format('%s.%I', {schema_literal}, name || '_kept');
 begin
-  if old is null then
+  if old_partition is null then
     return;
   end if;
 
-  execute format('alter table %s.%I detach partition %s', {schema_literal}, parent, old);
-  execute format('alter table %s rename to %I', old, name || '_over');
+  -- Sets the old partition aside, under a name that ends in `_over`.
+  execute format('alter table %s.%I detach partition %s', {schema_literal}, parent, old_partition);
+  execute format('alter table %s rename to %I', old_partition, name || '_over');
+
   if to_regclass(copy) is not null then
     if is_much then
       execute format('alter table %s rename to %I', copy, name);
@@ -101,40 +132,101 @@ begin
     end if;
   end if;
 
-  -- Fan-out records are copied after the events, so the copy may hold that of a late event.
-  execute format('insert into %1$s.%2$I select * from %1$s.%3$I e where e.seq = any($1)
-      on conflict do nothing', {schema_literal}, parent, name || '_over') using late;
+  -- Adds the rows of the late events. Fan-out records are copied after the events, so the copy may
+  -- already have that of a late event.
+  execute format(
+    'insert into %1$s.%2$I select * from %1$s.%3$I e where e.seq = any($1) on conflict do nothing',
+    {schema_literal}, parent, name || '_over')
+    using late;
+
   execute format('drop table %s.%I', {schema_literal}, name || '_over');
 end
 $$;
 
--- Drops the events of one day that have expired by `at`, and their fan-out records, except pinned
--- events. Fan-outs wait meanwhile, so no job can appear for the day. Writers wait only for the
--- final exchange of tables, whose lock is awaited for at most 50 ms.
+-- Returns a job id that divides the jobs of old events: all up to it are visible to the caller's
+-- next statement, and all later ones get greater ids. Returns null if the routing lock is busy.
 --
--- If some types are still retained, a copy of them and of the pinned events replaces the partition.
--- Otherwise up to 2,000 pinned events (at most `pinned_max`, and 1 MB) move to the default
--- partitions. If there are more, a copy of them replaces the partition, unless they make up half of
--- it or more. Returns 'dropped', 'kept' (nothing has expired), 'pinned' (the day stays for now),
--- 'more' (call again now), 'busy' (a lock was unavailable; retry later) or 'gone' (already
--- dropped).
+-- Such jobs get their ids under the routing lock in share mode. So it is enough to read the
+-- sequence under the exclusive lock.
+create or replace function {schema}.last_visible_job_id() returns bigint language plpgsql as $$
+declare
+  last_job_id bigint;
+begin
+  perform pg_advisory_xact_lock({routing_key});
+  select s.last_value into last_job_id from {schema}.job_id_seq s;
+
+  -- The error rolls back this function's subtransaction, which releases the lock.
+  raise no_data_found;
+exception
+  when no_data_found then return last_job_id;
+  when lock_not_available then return null;
+end
+$$;
+
+-- Decides whether the pinned events of a day are too many or too large for the default partition.
+-- That is so if they are more than 2,000 or `pinned_max`, or if their payloads exceed 1 MB.
+create or replace function {schema}.pinned_need_partition(
+  day date, events text, pinned_count bigint, pinned_max integer)
+  returns boolean language plpgsql as $$
+declare
+  are_large boolean;
+begin
+  if pinned_count > least(pinned_max, 2000) then
+    return true;
+  elsif pinned_count = 0 or events is null then
+    return false;
+  end if;
+
+  execute format(
+    'select coalesce(sum(coalesce(pg_column_size(e.body), pg_column_size(e.data))), 0) > 1e6
+     from %s e
+     join %s.pinned_events($1, $2) p on p.seq = e.seq',
+    events, {schema_literal})
+    into are_large using day::timestamptz, (day + 1)::timestamptz;
+
+  return are_large;
+end
+$$;
+
+-- Drops the events of one day that have expired by `at`, and their fan-out records, except those
+-- that are pinned. It may take several calls.
+--
+-- The events that stay are first gathered in the day's copy. If they are few, and none is retained,
+-- they then move to the default partition. Otherwise the copy replaces the day's partition.
+--
+-- Fan-outs wait during the last step, so that no job can appear for the day. Writers wait only for
+-- the final exchange of tables, whose lock is awaited for at most 50 ms.
+--
+-- Returns the number of pinned events, as far as it is known, and one of these results:
+--   dropped  the expired events are gone
+--   gone     the day had already been dropped
+--   kept     nothing has expired
+--   pinned   the day stays for now, because too much of it is still needed
+--   more     a step is done; call again now
+--   busy     a lock was not available; call again later
 create or replace function {schema}.expire_event_day(day date, pinned_max integer, at timestamptz)
   returns table (result text, pinned bigint) language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$
 declare
   lower_bound timestamptz := day::timestamptz;
   upper_bound timestamptz := (day + 1)::timestamptz;
+
+  -- The names of the day's partition of `event`, and of its copy.
   events text;
   copy text := format('%s.%I', {schema_literal}, format('event_%s_kept', to_char(day, 'YYYYMMDD')));
-  not_copied text := '';
-  is_much boolean;
-  is_half boolean;
-  late bigint[];
-  unfanned bigint[];
-  held bigint;
-  last_job bigint;
+
   retained text[];
-  step text;
+  outcome text;
+  last_job_id bigint;
+  pinned_count bigint;
+  needs_partition boolean;
+  is_half_pinned boolean;
+
+  -- A `where` clause that leaves out the events `p` which the copy has, if there is a copy.
+  where_not_copied text := '';
+  -- The copied events whose fan-out record is not in the copy.
+  unfanned bigint[];
+  late bigint[];
 begin
   -- One caller at a time, so that each sees what the previous one dropped.
   if not pg_try_advisory_xact_lock(hashtextextended(copy, 11)) then
@@ -153,149 +245,167 @@ begin
     return;
   end if;
 
+  -- Step 1: copy the retained events. Finding their types may first take an inventory of the day.
   retained := {schema}.retained_types(day, at);
-  step := case
+  outcome := case
     -- The day has only fan-out records, of events that are retained in the default partition.
     when events is null and exists (
       select from {schema}.event_default e
       where e.occurred_at::date = day and upper_bound + {schema}.retention_of(e.type) > at)
-        then 'kept'
+      then 'kept'
     when retained is not null then {schema}.copy_retained(day, retained)
     when {schema}.take_inventory(day) then 'more'
-    else 'busy' end;
-  if step <> 'copied' then
-    return query select step, coalesce(sum(i.pinned), 0)::bigint
-      from {schema}.day_inventory i where i.day = expire_event_day.day;
+    else 'busy'
+  end;
+
+  if outcome <> 'copied' then
+    return query
+      select outcome, coalesce(sum(i.pinned), 0)::bigint
+      from {schema}.day_inventory i
+      where i.day = expire_event_day.day;
     return;
   end if;
 
-  -- Jobs for old events get their ids under the shared routing lock. Once it is acquired here, all
-  -- such jobs up to this id are visible, and later ones get greater ids.
-  begin
-    perform pg_advisory_xact_lock({routing_key});
-    select s.last_value into last_job from {schema}.job_id_seq s;
-    -- Roll back the subtransaction to release the lock.
-    raise no_data_found;
-  exception
-    when no_data_found then null;
-    when lock_not_available then
-      return query select 'busy', 0::bigint;
-      return;
-  end;
+  -- Step 2: count the pinned events. This holds no lock, so a day that must stay delays nobody.
+  -- Step 4 looks at the jobs that are created meanwhile, which are those above `last_job_id`.
+  last_job_id := {schema}.last_visible_job_id();
+  if last_job_id is null then
+    return query select 'busy', 0::bigint;
+    return;
+  end if;
 
-  -- Only single jobs pin events, because maintenance deletes those that no row names.
+  -- Only a job with a row of its own pins its event, so the day's batches are split first.
   if {schema}.split_period(lower_bound, upper_bound, 0) then
     return query select 'more', 0::bigint;
     return;
   end if;
 
-  -- Count without holding the lock, so that a day that must stay delays no other session.
-  select count(*) into held from {schema}.pinned_events(lower_bound, upper_bound);
-  is_much := held > least(pinned_max, 2000);
-  if held > 0 and not is_much and events is not null then
-    execute format(
-      'select coalesce(sum(coalesce(pg_column_size(e.body), pg_column_size(e.data))), 0) > 1e6
-        from %s e join %s.pinned_events($1, $2) p on p.seq = e.seq', events, {schema_literal})
-      into is_much using lower_bound, upper_bound;
-  end if;
+  select count(*) into pinned_count from {schema}.pinned_events(lower_bound, upper_bound);
+  needs_partition := {schema}.pinned_need_partition(day, events, pinned_count, pinned_max);
 
-  if is_much and retained = '{}' then
-    execute format('select count(*) <= 2 * $1 from (select from %s limit 2 * $1 + 1) e',
-      coalesce(events, {schema}.partition_of('fanout', day))) into is_half using held;
-    if is_half then
-      update {schema}.day_inventory i set pinned = held
-        where i.day = expire_event_day.day and i.pinned <> held;
-      return query select 'pinned', held;
+  -- A copy is not worth making if it would have half of the day or more.
+  if needs_partition and retained = '{}' then
+    execute format(
+      'select count(*) <= 2 * $1 from (select from %s limit 2 * $1 + 1) e',
+      coalesce(events, {schema}.partition_of('fanout', day)))
+      into is_half_pinned using pinned_count;
+
+    if is_half_pinned then
+      update {schema}.day_inventory i
+      set pinned = pinned_count
+      where i.day = expire_event_day.day and i.pinned <> pinned_count;
+
+      return query select 'pinned', pinned_count;
       return;
     end if;
   end if;
 
-  if (held > 0 or to_regclass(copy) is not null) and not {schema}.copy_pinned(day) then
-    return query select 'more', held;
+  -- Step 3: copy the pinned events.
+  if (pinned_count > 0 or to_regclass(copy) is not null) and not {schema}.copy_pinned(day) then
+    return query select 'more', pinned_count;
     return;
   end if;
 
   if to_regclass(copy) is not null then
-    not_copied := format('where not exists (select from %s c where c.seq = p.seq)', copy);
-    -- An earlier copy may contain rows that are no longer pinned; they count too.
+    where_not_copied := format('where not exists (select from %s c where c.seq = p.seq)', copy);
+
+    -- Earlier calls may have copied events that are no longer pinned. They count too.
     execute format('select $1 or count(*) > 2000 from (select from %s limit 2001) c', copy)
-      into is_much using is_much or retained <> '{}';
+      into needs_partition using needs_partition or retained <> '{}';
+
     unfanned := {schema}.copied_without_fanout(day, retained);
     if cardinality(unfanned) > 100000 then
-      -- These events are too many to look up under the lock. Copies their fan-out records first, so
-      -- that those which were fanned out do not count in the next call.
+      -- These events are too many to look up under the lock. Their fan-out records are copied now,
+      -- so that the events which have been fanned out do not count in the next call.
       perform {schema}.copy_fanouts(day, unfanned);
-      return query select 'pinned', held;
+      return query select 'pinned', pinned_count;
       return;
     end if;
   end if;
 
+  -- Step 4: block fan-outs and then writers, find the late events, and exchange the tables. An
+  -- error rolls back only this block, so the copy remains for the next call.
   begin
     perform pg_advisory_xact_lock({routing_key});
+
     -- Rules change only under the routing lock.
     if {schema}.retained_types(day, at) is distinct from retained then
       raise lock_not_available
         using message = 'the rules or the day changed during the copy; retry';
     end if;
 
-    if {schema}.split_period(lower_bound, upper_bound, last_job) then
-      return query select 'more', held;
+    if {schema}.split_period(lower_bound, upper_bound, last_job_id) then
+      return query select 'more', pinned_count;
       return;
     end if;
 
     -- Events that were owed when they were copied may have been fanned out since.
-    perform {schema}.copy_fanouts(day,
+    perform {schema}.copy_fanouts(
+      day,
       unfanned || (select i.owed from {schema}.day_inventory i where i.day = expire_event_day.day));
 
-    -- Owed, failing and discarded work was copied above; only newer jobs can pin more old events.
-    execute format('select array(select p.seq from (
-          select distinct j.event_seq as seq from (
-            select id, event_seq, event_occurred_at from %1$s.job where id > $3
-            union all
-            select id, event_seq, event_occurred_at from %1$s.job_discarded where id > $3) j
-          where j.event_occurred_at >= $1 and j.event_occurred_at < $2) p %2$s)',
-      {schema_literal}, not_copied) into late using lower_bound, upper_bound, last_job;
+    -- The first kind of late events: those of the jobs that were created since step 2.
+    execute format(
+      'select array(
+         select p.seq
+         from (
+           select distinct j.event_seq as seq
+           from (
+             select id, event_seq, event_occurred_at from %1$s.job where id > $3
+             union all
+             select id, event_seq, event_occurred_at from %1$s.job_discarded where id > $3) j
+           where j.event_occurred_at >= $1 and j.event_occurred_at < $2) p
+         %2$s)',
+      {schema_literal}, where_not_copied)
+      into late using lower_bound, upper_bound, last_job_id;
 
-    -- Wait for autovacuum and other maintenance before any writer has to wait for us.
-    execute format('lock table %s in share update exclusive mode',
+    -- Waits for autovacuum and other maintenance first, while no writer has to wait for this call.
+    execute format(
+      'lock table %s in share update exclusive mode',
       concat_ws(', ', events, {schema}.partition_of('fanout', day)));
 
-    -- Locking the parent tables is enough, because every writer locks them.
+    -- Locking the parent tables is enough, because every writer locks them. Writers wait from the
+    -- first lock on, so the second gets a shorter timeout.
     lock table only {schema}.event in access exclusive mode;
-    -- Writers are waiting now, and further timeouts would add up.
     set local lock_timeout = '5ms';
     lock table only {schema}.fanout in access exclusive mode;
 
+    -- The second kind: events that were still being recorded during the copy. Their transactions
+    -- have ended now, and those that committed are owed or failing.
     if events is not null then
-      -- Events that were still being recorded during the copy are now committed or rolled back.
-      execute format('select $3 || array(select p.seq from (
-            select o.seq, o.occurred_at from %1$s.owed o, (select min(seq), max(seq) from %2$s) e
-            where o.seq between e.min and e.max
-            union all
-            select f.seq, f.occurred_at from %1$s.fanout_failure f) p
-          %3$s %4$s p.occurred_at >= $1 and p.occurred_at < $2
-            and p.seq <> all($3))', {schema_literal}, events, not_copied,
-          case not_copied when '' then 'where' else 'and' end)
+      execute format(
+        'select $3 || array(
+           select p.seq
+           from (
+             select o.seq, o.occurred_at
+             from %1$s.owed o, (select min(seq), max(seq) from %2$s) e
+             where o.seq between e.min and e.max
+             union all
+             select f.seq, f.occurred_at from %1$s.fanout_failure f) p
+           %3$s %4$s p.occurred_at >= $1 and p.occurred_at < $2 and p.seq <> all($3))',
+        {schema_literal}, events, where_not_copied,
+        case where_not_copied when '' then 'where' else 'and' end)
         into late using lower_bound, upper_bound, late;
     end if;
 
     if {schema}.replay_needs(lower_bound, upper_bound) then
       raise lock_not_available using message = 'a replay of this day has just started';
     end if;
+
     if cardinality(late) > 2000 then
       raise lock_not_available
         using message = 'over 2000 events were pinned during the copy; retry';
     end if;
 
     delete from {schema}.day_inventory i where i.day = expire_event_day.day;
-    perform {schema}.replace_day('event', day, late, is_much);
-    perform {schema}.replace_day('fanout', day, late, is_much);
+    perform {schema}.replace_day('event', day, late, needs_partition);
+    perform {schema}.replace_day('fanout', day, late, needs_partition);
   exception when lock_not_available or deadlock_detected then
-    return query select 'busy', held;
+    return query select 'busy', pinned_count;
     return;
   end;
 
-  return query select 'dropped', held + cardinality(late);
+  return query select 'dropped', pinned_count + cardinality(late);
 exception when lock_not_available then
   return query select 'busy', 0::bigint;
 end
@@ -319,17 +429,26 @@ begin
 
   if parent = 'job_discarded' then
     -- A unique key may outlive its job's history, and still needs the job's final state.
-    update {schema}.unique_key u set ended_as = h.state from {schema}.job_discarded h
-      where h.id = u.job_id and u.kept_until is not null and h.finished_at < (day + 1)::timestamptz;
+    update {schema}.unique_key u
+    set ended_as = h.state
+    from {schema}.job_discarded h
+    where h.id = u.job_id
+      and u.kept_until is not null
+      and h.finished_at < (day + 1)::timestamptz;
   end if;
 
   perform {schema}.keep_batches_whole(true);
-  execute format('delete from %1$s.%2$I n where n.ctid = any(array(
-      select o.ctid from %1$s.%2$I o where o.finished_at < $1 limit 10000))',
-    {schema_literal}, parent || '_default') using (day + 1)::timestamptz;
+  execute format(
+    'delete from %1$s.%2$I n
+     where n.ctid = any(array(
+       select o.ctid from %1$s.%2$I o where o.finished_at < $1 limit 10000))',
+    {schema_literal}, parent || '_default')
+    using (day + 1)::timestamptz;
   perform {schema}.keep_batches_whole(false);
-  execute format('drop table if exists %s.%I',
-    {schema_literal}, parent || '_' || to_char(day, 'YYYYMMDD'));
+
+  execute format(
+    'drop table if exists %s.%I', {schema_literal}, parent || '_' || to_char(day, 'YYYYMMDD'));
+
   return 'dropped';
 exception when lock_not_available then
   return 'busy';

@@ -1,10 +1,12 @@
--- Cancels jobs of deleted subscriptions: waiting ones at once, running ones are asked to stop.
+-- Cancels the pending jobs of deleted subscriptions, and asks their running jobs to stop.
 --
 -- Parameters:
 --   :jobs_max  bigint
 --
 -- Index: job_next, one range per deleted subscription.
-with locked as materialized (
+with
+-- Locks the jobs that have not been dealt with yet.
+locked as materialized (
   select j.id, j.state, j.batch_size
   from {schema}.subscription s
   join lateral (
@@ -12,13 +14,15 @@ with locked as materialized (
     from {schema}.job j
     where j.subscription_id = s.id
       and (j.state = 'pending' or j.cancel_requested_at is null)
-    order by j.priority, j.due_at, j.id limit :jobs_max for no key update skip locked) j on true
+    order by j.priority, j.due_at, j.id
+    limit :jobs_max
+    for no key update skip locked) j on true
   where s.deleted_at is not null
   limit :jobs_max
 ),
 
 -- Of the locked rows, all single jobs and at most 100 batches.
-doomed as materialized (
+chosen as materialized (
   select *
   from locked
   where batch_size is null
@@ -27,25 +31,25 @@ doomed as materialized (
 ),
 
 -- Deletes the pending jobs.
-gone as (
+deleted as (
   delete from {schema}.job j
-  where j.id = any(array(select id from doomed where state = 'pending'))
+  where j.id = any(array(select id from chosen where state = 'pending'))
     and j.state = 'pending'
   returning j.*
 ),
 
 -- Asks the running jobs to stop.
-asked as (
+asked_to_stop as (
   update {schema}.job j
   set cancel_requested_at = now(), ended_because = 'deleted'
-  where j.id = any(array(select id from doomed where state = 'running'))
+  where j.id = any(array(select id from chosen where state = 'running'))
     and j.state = 'running'
 ),
 
--- Writes the deleted jobs to the history. Their lanes get no call, because nothing claims there.
-kept as (
+-- Writes the deleted jobs to the history. Their lanes are not woken, because nothing claims there.
+in_history as (
   {end_jobs(
-    jobs => gone,
+    jobs => deleted,
     state => 'cancelled',
     at => {now},
     reason => 'deleted',
@@ -53,5 +57,5 @@ kept as (
 )
 
 -- Cancelling a batch only splits it, so `looked_at` then asks the caller for another round.
-select (select count(*) from gone) as cancelled,
-  (select case when count(batch_size) > 0 then :jobs_max else count(*) end from doomed) as looked_at
+select (select count(*) from deleted) as cancelled,
+  (select case when count(batch_size) > 0 then :jobs_max else count(*) end from chosen) as looked_at

@@ -4,7 +4,9 @@
 -- Parameters:
 --   :seqs   bigint[]       of the events
 --   :times  timestamptz[]  the `occurred_at` of each
-with over as materialized (
+with
+-- The events that no job, no retryable job and no replay needs.
+unpinned as materialized (
   select m.seq, m.occurred_at
   from unnest(:seqs, :times) m(seq, occurred_at)
   where not exists (
@@ -16,16 +18,16 @@ with over as materialized (
     and not {schema}.replay_needs(m.occurred_at, m.occurred_at + interval '1 microsecond')
 ),
 
-events as (
+deleted_events as (
   delete from {schema}.event_default e
-  using over
-  where e.seq = over.seq and e.occurred_at = over.occurred_at
+  using unpinned
+  where e.seq = unpinned.seq and e.occurred_at = unpinned.occurred_at
 ),
 
-fanouts as (
+deleted_fanouts as (
   delete from {schema}.fanout_default f
-  using over
-  where f.seq = over.seq and f.occurred_at = over.occurred_at
+  using unpinned
+  where f.seq = unpinned.seq and f.occurred_at = unpinned.occurred_at
 )
 
-select count(*) as forgotten from over
+select count(*) as forgotten from unpinned

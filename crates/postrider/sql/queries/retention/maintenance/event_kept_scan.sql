@@ -6,7 +6,10 @@
 --
 -- One row, with nulls if none is found. The default partitions are small, but unless they are empty
 -- this reads all of job and job_discarded.
-with over as materialized (
+with
+-- The expired events that nothing pins. Their own retention is looked up only if rules exist that
+-- make it differ by type.
+unpinned as materialized (
   select e.seq, e.occurred_at
   from {schema}.event_default e, {schema}.retention_range() r
   where e.occurred_at < {now} - r.shortest
@@ -23,8 +26,8 @@ with over as materialized (
   limit :rows_max
 ),
 
-alone as materialized (
-  -- Fan-out records whose event was dropped with its partition.
+-- The fan-out records whose event was dropped with its partition.
+orphaned as materialized (
   select f.seq, f.occurred_at
   from {schema}.fanout_default f, {schema}.retention_range() r
   where f.occurred_at < {now} - r.shortest
@@ -34,4 +37,4 @@ alone as materialized (
 )
 
 select array_agg(o.seq) as seqs, array_agg(o.occurred_at) as times
-from (select * from over union select * from alone) o
+from (select * from unpinned union select * from orphaned) o

@@ -7,8 +7,9 @@
 --
 -- Indexes: job_group_finished_by_type, one range for each type; a_job_joins_a_group_once.
 with recursive types(type) as (
-  -- Lists the types of finished groups. Reads the index backwards, because each type's range begins
-  -- with the entries of deleted groups. An erased group may have no type.
+  -- Lists the types of finished groups, by skipping from type to type in the index. Reads it
+  -- backwards, because each type's range begins with the entries of deleted groups. An erased group
+  -- may have no type.
   (select coalesce(g.type, '')
    from {schema}.job_group g
    where g.finished_at is not null
@@ -47,13 +48,13 @@ members as materialized (
   limit :rows_max
 ),
 
-emptied as (
+deleted_members as (
   delete from {schema}.group_member m
   where m.ctid = any(array(select address from members))
 ),
 
 -- Deletes the groups, unless they may have more members than that chunk.
-gone as (
+deleted_groups as (
   delete from {schema}.job_group g
   where g.id = any(array(select id from expired))
     and (select count(*) from members) < :rows_max

@@ -6,14 +6,16 @@
 --   :scan_bound  timestamptz  the `bound` that the last chunk returned, or null for the first
 --
 -- Index: listed_event_age.
-with types as (
+with
+-- A type stays while any queued event or wake-up of a wait is unprocessed.
+deleted_types as (
   delete from {schema}.awaited_type t
   where t.kept_until < now()
     and not exists (select from {schema}.next_wait_feeds(1))
     and not exists (select from {schema}.next_wait_calls(1, 'infinity'))
 ),
 
-gone as (
+deleted as (
   delete from {schema}.listed_event d
   where d.ctid = any(array(
     select x.ctid
@@ -26,4 +28,4 @@ gone as (
   returning d.occurred_at
 )
 
-select count(*) as looked_at, min(occurred_at) as bound from gone
+select count(*) as looked_at, min(occurred_at) as bound from deleted

@@ -15,7 +15,8 @@ with parent as (
     and c.relname in ('event', 'fanout', 'job_completed', 'job_discarded', 'job_attempt')
 ),
 
--- The number of slots, or no row if each of `:tables` has at most 40 partitions.
+-- The number of slots, or no row if each of `:tables` has at most 40 partitions. A statement may
+-- need a lock for each partition and for each of its indexes.
 slots as materialized (
   select greatest(
     1,
@@ -27,10 +28,11 @@ slots as materialized (
   having bool_or(name = any(:tables) and partitions > 40)
 )
 
+-- A slot is an advisory lock, whose key is a hash of its number.
 select pg_advisory_xact_lock(hashtextextended(
   {schema_literal} || ' partition slot',
   coalesce(
-    -- Take the first free slot, and wait for a random one only if there is none.
+    -- Takes the first free slot, and waits for a random one only if there is none.
     (select n
      from generate_series(0, s.total - 1) n
      where pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' partition slot', n))

@@ -1,5 +1,6 @@
--- The days that may have expired rows, oldest first. Fan-out records expire with their events.
--- Within a day, events come last, because discarded jobs would keep them.
+-- Lists the partitions that may have expired rows, as a table and a day, oldest first. Fan-out
+-- records expire with their events. Within a day, `event` comes last, because discarded jobs pin
+-- their events.
 --
 -- Reads the catalog of partitions, the rules and the inventories.
 with moment as materialized (
@@ -26,10 +27,12 @@ unexpired as materialized (
 select p.parent, d.day
 from (select * from {schema}.setting limit 1) s
 cross join {schema}.retention_range() r
+-- Each table with its shortest retention.
 cross join lateral (
   values ('event', r.shortest), ('job_completed', s.completed_retention),
     ('job_discarded', s.discarded_retention), ('job_attempt', s.discarded_retention))
   p(parent, retention)
+-- The days for which it has a partition. Those of `fanout` count for `event`.
 cross join lateral (
   select day
   from {schema}.partitions_of(p.parent)
@@ -37,6 +40,7 @@ cross join lateral (
   select day
   from {schema}.partitions_of('fanout')
   where p.parent = 'event') d
+-- A day of events with an inventory is judged by the types that it has, and any other by its age.
 where case
   when p.parent = 'event' and d.day in (select day from {schema}.day_inventory)
     then d.day not in (select day from unexpired)

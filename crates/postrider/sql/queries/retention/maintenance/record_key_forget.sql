@@ -5,7 +5,7 @@
 --   :scan_bound  timestamptz  the `bound` that the last chunk returned, or null for the first
 --
 -- Indexes: record_key_age, record_key_pkey.
-with gone as (
+with deleted as (
   delete from {schema}.record_key k
   where k.id = any(array(
     select o.id
@@ -18,4 +18,4 @@ with gone as (
   returning k.occurred_at
 )
 
-select count(*) as looked_at, min(occurred_at) as bound from gone
+select count(*) as looked_at, min(occurred_at) as bound from deleted

@@ -1,6 +1,8 @@
--- Deletes unique keys whose job has left the history, unless they were given a longer lifetime or
--- list an earlier job that is unfinished. The remaining keys are checked again one window later,
--- and those of timers, which are many and last long, up to 30 days later.
+-- Deletes the unique keys whose job has left the history. A key stays if it was given a longer
+-- lifetime, or if it lists an earlier job that is unfinished.
+--
+-- The keys that stay are checked again one idempotency window later. Those of timers are many and
+-- last long, so they wait up to 30 days more.
 --
 -- Parameters:
 --   :rows_max    bigint
@@ -23,7 +25,8 @@ judged as materialized (
     j.id is null
       and h.id is null
       and coalesce(
-        d.kept_until < clock_timestamp() + :clock_shift * interval '1 microsecond', true) as gone
+        d.kept_until < clock_timestamp() + :clock_shift * interval '1 microsecond',
+        true) as is_expired
   from due d
   left join lateral (
     select j.id
@@ -36,15 +39,16 @@ judged as materialized (
 
 forgotten as (
   delete from {schema}.unique_key u
-  where u.hash = any(array(select hash from judged where gone))
+  where u.hash = any(array(select hash from judged where is_expired))
 ),
 
 kept as (
   update {schema}.unique_key u
   set looked_at = clock_timestamp() + :clock_shift * interval '1 microsecond' + case
     when u.timer_time is null then interval '0'
-    else greatest(least(u.kept_until - ({now}), interval '30 days'), interval '0') end
-  where u.hash = any(array(select hash from judged where not gone))
+    else greatest(least(u.kept_until - ({now}), interval '30 days'), interval '0')
+  end
+  where u.hash = any(array(select hash from judged where not is_expired))
 )
 
 select count(*) as looked_at, (select min(d.looked_at) from due d) as bound

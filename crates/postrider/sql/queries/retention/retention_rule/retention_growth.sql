@@ -3,19 +3,26 @@
 -- by the size of their rows. A new schema counts as at least an hour old.
 --
 -- No row: no recent events.
-with size as materialized (
+with
+-- The `bytes` of the two days' partitions, and the `fraction` of the events' pages to sample.
+size as materialized (
   select sum(pg_total_relation_size(t.id)) filter (where pg_relation_size(t.id) > 0) as bytes,
     least(
       1,
-      2000 * 8192.0 / greatest(sum(pg_relation_size(t.id)) filter (where p = 'event'), 1)) as part
-  from unnest(array['event', 'fanout']) p, generate_series(0, 1) n,
+      2000 * 8192.0 / greatest(sum(pg_relation_size(t.id)) filter (where parent = 'event'), 1))
+      as fraction
+  from unnest(array['event', 'fanout']) parent,
+    generate_series(0, 1) days_ago,
     to_regclass(format(
-      '%s.%s_%s', {schema_literal}, p, to_char((now() at time zone 'UTC')::date - n, 'YYYYMMDD')))
-      t(id)
+      '%s.%s_%s',
+      {schema_literal},
+      parent,
+      to_char((now() at time zone 'UTC')::date - days_ago, 'YYYYMMDD'))) t(id)
 ),
 
+-- The sampled events of each type, and their `weight` in bytes. 300 bytes stand for the fixed
+-- columns, the index entries and the fan-out record.
 sampled as materialized (
-  -- 300 bytes stand for the fixed columns, the index entries and the fan-out record.
   select e.type, count(*) as events, min(e.occurred_at) as first,
     sum(
       300
@@ -23,24 +30,24 @@ sampled as materialized (
       + pg_column_size(e.key)
       + coalesce(pg_column_size(e.headers), 0)
       + coalesce(pg_column_size(e.body), pg_column_size(e.data), 0)) as weight
-  from {schema}.event e tablesample system ((select 100 * part from size)) repeatable (0)
+  from {schema}.event e tablesample system ((select 100 * fraction from size)) repeatable (0)
   where e.occurred_at >= {schema}.planning_day(-1)
     and e.occurred_at < {schema}.planning_day(1)
   group by e.type
 ),
 
--- The number of days that the sample covers.
+-- The number of days that the sample covers. It begins yesterday, or when the schema was installed
+-- if that was later and no event is older.
 period as materialized (
   select greatest(
-    extract(
-      epoch from now()
-      - least(
-        (select min(first) from sampled), greatest({schema}.planning_day(-1), min(m.applied_at)))),
+    extract(epoch from now() - least(
+      (select min(first) from sampled),
+      greatest({schema}.planning_day(-1), min(m.applied_at)))),
     3600) / 86400 as days
   from {schema}.migration m
 )
 
 select s.type,
-  ceil(s.events / z.part / p.days)::bigint as events_per_day,
+  ceil(s.events / z.fraction / p.days)::bigint as events_per_day,
   coalesce(z.bytes * s.weight / sum(s.weight) over () / p.days, 0)::bigint as bytes_per_day
 from sampled s, size z, period p

@@ -1,4 +1,4 @@
--- The retention rules by glob, followed by the default under the glob `**`.
+-- Lists the retention rules by glob. The default comes last, under the glob `**`.
 select r.glob, (extract(epoch from r.retention) * 1000)::bigint as retention_ms
 from (
   select glob, retention

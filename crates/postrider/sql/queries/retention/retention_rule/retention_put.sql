@@ -8,7 +8,9 @@
 --   :rules_max     bigint
 --
 -- Always one row: 'created', 'updated', 'unchanged' or 'full'.
-with change as materialized (
+with
+-- The new retention, and how it compares with the stored one.
+change as materialized (
   select new.retention,
     case
       when old.retention = new.retention then 'unchanged'

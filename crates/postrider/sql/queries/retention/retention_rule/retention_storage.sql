@@ -1,5 +1,5 @@
--- The size of all events and fan-out records, and the inbox's retention if any consumer uses it.
--- Reads only file sizes, which keeps no lock.
+-- Reads the size of all events and fan-out records, and the inbox's retention if any consumer uses
+-- the inbox. It reads only file sizes, which keeps no lock.
 --
 -- Always one row.
 select coalesce(
