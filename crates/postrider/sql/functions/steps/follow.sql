@@ -1,4 +1,5 @@
--- What an application needs to follow its jobs. `src/follower.rs` explains the notifications.
+-- The functions with which an application follows its jobs, which is to await their results or
+-- logs. `src/follower.rs` explains the notifications.
 
 -- Public API: returns the id of the newest unfinished job of a kind with this key, or else of the
 -- newest one in the history, or null.
@@ -7,21 +8,31 @@ create or replace function {schema}.find_job(kind text, key text, tenant text de
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   kind_id integer := (
-    select s.id from {schema}.subscription s
-    where s.name = {schema}.current_name(kind) and s.source = 'enqueue' and s.deleted_at is null
+    select s.id
+    from {schema}.subscription s
+    where s.name = {schema}.current_name(kind)
+      and s.source = 'enqueue'
+      and s.deleted_at is null
       and not {schema}.is_own(s.name));
 begin
   if kind_id is null then
     perform {schema}.refuse_kind(kind, null);
   end if;
 
-  -- `is true` keeps the planner from reading all jobs of the kind, and `+ 0` all jobs by id.
+  -- Both searches must use the index on the key. `is true` keeps the planner from reading all jobs
+  -- of the kind instead, and `+ 0` from reading all jobs in the order of their ids.
   return coalesce(
-    (select max(j.id + 0) from {schema}.job j
-     where j.key = find_job.key and j.event_seq is null and j.tenant = find_job.tenant
+    (select max(j.id + 0)
+     from {schema}.job j
+     where j.key = find_job.key
+       and j.event_seq is null
+       and j.tenant = find_job.tenant
        and (j.subscription_id = kind_id) is true),
-    (select max(h.id + 0) from {schema}.job_history h
-     where h.key = find_job.key and h.event_seq is null and h.tenant = find_job.tenant
+    (select max(h.id + 0)
+     from {schema}.job_history h
+     where h.key = find_job.key
+       and h.event_seq is null
+       and h.tenant = find_job.tenant
        and h.subscription_id = kind_id));
 end
 $$;
@@ -49,33 +60,43 @@ declare
   answers json[] := '{}';
   bytes bigint := 0;
 begin
+  -- A full notification queue would fail the call, so nothing is sent once it is half full.
   if announces and pg_notification_queue_usage() < 0.5 then
     perform pg_notify({channel}, 'following');
   end if;
 
+  -- Most requests are for unfinished jobs without news. This query drops those with one or two
+  -- probes each. It keeps a request if its job is not in `job`, or has new log entries.
   for request in
     select r.*
     from rows from (
       jsonb_to_recordset(requests) as (job_id bigint, tenant text, kind text, after integer))
       with ordinality r(job_id, tenant, kind, after, place)
-    -- Most requests are for unfinished jobs, and take one or two probes.
     where (
-        select true from {schema}.job j
-        where j.id = r.job_id and j.tenant = r.tenant and j.event_seq is null
+        select true
+        from {schema}.job j
+        where j.id = r.job_id
+          and j.tenant = r.tenant
+          and j.event_seq is null
           and (r.kind is null or (
-            select r.kind = s.name or r.kind = any(s.former_names) from {schema}.subscription s
+            select r.kind = s.name or r.kind = any(s.former_names)
+            from {schema}.subscription s
             where s.id = j.subscription_id))) is null
-      or r.after is not null and (
-        select true from {schema}.log_entry e where e.job_id = r.job_id and e.number > r.after limit 1)
+      or (r.after is not null and (
+        select true
+        from {schema}.log_entry e
+        where e.job_id = r.job_id and e.number > r.after
+        limit 1))
     order by r.place
   loop
-    -- The state is read first, so the log of a job that has ended is complete.
+    -- The state is read before the log, so the log of a job that has ended is complete.
     select * into status from {schema}.job_status(request.job_id, request.tenant, request.kind);
     entries := case when request.after is not null then (
       select json_agg(e order by e.number)
       from {schema}.job_log(request.job_id, request.after, request.tenant, request.kind) e) end;
     continue when status.state in ('pending', 'running') and entries is null;
 
+    -- The output may be missing because it was erased.
     if status.state = 'completed' and status.output is null and request.after is null then
       status.output := {erased_output(id => request.job_id)};
     end if;
@@ -83,18 +104,24 @@ begin
     reason := null;
     if status.state in ('discarded', 'cancelled') then
       begin
-        select d.reason into reason
-        from {schema}.job_details(request.job_id, request.tenant, request.kind) d;
+        select d.reason
+          into reason
+          from {schema}.job_details(request.job_id, request.tenant, request.kind) d;
       exception when undefined_function then
-        -- On Citus, the job's node is migrated after the coordinator.
+        -- On Citus, the job's node is migrated after the coordinator, and may lack the function.
         null;
       end;
     end if;
 
-    answer := json_build_object('place', request.place - 1, 'state', status.state,
-      'output', case when request.after is null then status.output end, 'error', status.error,
-      'reason', reason, 'entries', entries);
+    answer := json_build_object(
+      'place', request.place - 1,
+      'state', status.state,
+      'output', case when request.after is null then status.output end,
+      'error', status.error,
+      'reason', reason,
+      'entries', entries);
     answers := answers || answer;
+
     bytes := bytes + pg_column_size(answer);
     exit when bytes > bytes_max;
   end loop;

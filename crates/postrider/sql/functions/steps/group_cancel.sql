@@ -1,56 +1,74 @@
--- Cancels groups. The caller's transaction cancels the first members, and engines the others.
-
--- Cancels some members from `cancel_from` on, and moves that. The caller has locked the group.
+-- Cancels groups. The caller's transaction cancels the first members, and engines cancel the rest
+-- through `check_group`.
 --
--- A cancelled member cancels its children in turn, so the limit is for the whole transaction. A
--- unique job that existed before it joined is left alone, because others have asked for it too.
+-- A group's `cancel_from` is the lowest id of a member that may still have to be cancelled. It is
+-- null once there is none.
+
+-- Cancels some members of the group `g`, from its `cancel_from` on, and advances that. The caller
+-- has locked the group.
+--
+-- A cancelled member cancels its own children through a trigger, which calls this function again.
+-- The limit therefore applies to the whole transaction, which counts in `postrider.cancelled`.
 create or replace function {schema}.cancel_members(g {schema}.job_group) returns void
   language plpgsql as $$
 declare
   members_max constant integer := 1000;
-  words text := case when starts_with(g.type, 'postrider.')
-    then 'cancelled with its parent or group' else 'cancelled with its group' end;
-  cancelled integer;
-  member bigint;
-  first_left bigint;
+  cancel_text text := case
+    when starts_with(g.type, 'postrider.') then 'cancelled with its parent or group'
+    else 'cancelled with its group'
+  end;
+  cancelled_so_far integer;
+  member_id bigint;
+  first_uncancelled_id bigint;
 begin
-  for member in
-    select m.job_id from {schema}.group_member m
-    where m.group_id = g.id and m.job_id >= g.cancel_from and not m.was_found
+  for member_id in
+    select m.job_id
+    from {schema}.group_member m
+    where m.group_id = g.id
+      and m.job_id >= g.cancel_from
+      -- A unique job that existed before it joined stays, because others have asked for it too.
+      and not m.was_found
       and (select j.cancel_requested_at is null from {schema}.job j where j.id = m.job_id)
     order by m.job_id
   loop
-    cancelled := coalesce(nullif(current_setting('postrider.cancelled', true), ''), '0');
-    if cancelled >= members_max or pg_trigger_depth() > 8 then
-      first_left := least(first_left, member);
+    cancelled_so_far := coalesce(nullif(current_setting('postrider.cancelled', true), ''), '0');
+
+    -- Each generation of children nests the triggers deeper, so the depth is limited too.
+    if cancelled_so_far >= members_max or pg_trigger_depth() > 8 then
+      first_uncancelled_id := least(first_uncancelled_id, member_id);
       exit;
     end if;
 
-    perform from {schema}.job j where j.id = member for update skip locked;
+    -- A member that another transaction has locked is left for later.
+    perform from {schema}.job j where j.id = member_id for update skip locked;
     if found then
-      perform set_config('postrider.cancelled', (cancelled + 1)::text, true);
-      perform {schema}.cancel_enqueued(member, 'cancelled', words);
+      perform set_config('postrider.cancelled', (cancelled_so_far + 1)::text, true);
+      perform {schema}.cancel_enqueued(member_id, 'cancelled', cancel_text);
     else
-      first_left := least(first_left, member);
+      first_uncancelled_id := least(first_uncancelled_id, member_id);
     end if;
   end loop;
 
-  update {schema}.job_group u set cancel_from = first_left
-    where u.id = g.id and u.cancel_from is distinct from first_left;
+  update {schema}.job_group stored
+    set cancel_from = first_uncancelled_id
+    where stored.id = g.id and stored.cancel_from is distinct from first_uncancelled_id;
 end
 $$;
 
--- Marks a group as cancelled, and cancels its first members.
+-- Marks a group as cancelled, and cancels its first members. Wakes the group, so that engines
+-- cancel the rest.
 create or replace function {schema}.begin_cancelling(group_id bigint) returns void
   language plpgsql as $$
 declare
-  g {schema}.job_group;
+  the_group {schema}.job_group;
 begin
-  update {schema}.job_group u
-    set cancelled_at = coalesce(u.cancelled_at, clock_timestamp()), cancel_from = 0
-    where u.id = group_id returning u.* into g;
-  insert into {schema}.group_call (group_id) values (g.id);
-  perform {schema}.cancel_members(g);
+  update {schema}.job_group g
+    set cancelled_at = coalesce(g.cancelled_at, clock_timestamp()), cancel_from = 0
+    where g.id = group_id
+    returning g.* into the_group;
+
+  insert into {schema}.group_call (group_id) values (the_group.id);
+  perform {schema}.cancel_members(the_group);
 end
 $$;
 
@@ -61,20 +79,25 @@ create or replace function {schema}.cancel_group(name text, tenant text default 
   returns text language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  g {schema}.job_group;
+  the_group {schema}.job_group;
 begin
-  -- Waits for the transactions that are adding jobs, so that none of those is missed.
-  select * into g from {schema}.job_group o
-    where o.tenant = cancel_group.tenant and o.name = cancel_group.name for update;
+  -- The lock waits for the transactions that are adding jobs, so that none of those jobs is missed.
+  select *
+    into the_group
+    from {schema}.job_group g
+    where g.tenant = cancel_group.tenant and g.name = cancel_group.name
+    for update;
+
   if not found then
     return 'not_found';
-  -- A finished group has jobs again if they were retried.
-  elsif g.finished_at is not null
-      and {schema}.current_counts(g) @@ '$.total == $.completed + $.discarded + $.cancelled' then
+  -- A finished group has unfinished jobs again if they were retried, so its jobs are counted.
+  elsif the_group.finished_at is not null
+      and {schema}.current_counts(the_group) @@ '$.total == $.completed + $.discarded + $.cancelled'
+  then
     return 'already_finished';
   end if;
 
-  perform {schema}.begin_cancelling(g.id);
+  perform {schema}.begin_cancelling(the_group.id);
   return 'cancelled';
 end
 $$;

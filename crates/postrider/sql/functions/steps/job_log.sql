@@ -1,51 +1,74 @@
 -- A job's log: the entries that its handlers have appended, numbered from 1 across all attempts.
 --
--- Appends take turns on the job's row without a name in `job_step`, so entries commit in the order
--- of their numbers, and a reader that goes on after a number misses none. An entry without `data`
--- is a gap, which counts the entries that were `dropped` there.
+-- Each append locks the job's row of `job_step` that has no name. Entries therefore commit in the
+-- order of their numbers, and a reader that continues after a number misses none.
+--
+-- An entry without `data` is a *gap*. It stands for the entries that were dropped at that point,
+-- and counts them in `dropped`.
 
--- Converts the JSON text of an entry. Returns null if it cannot be stored within `bytes_max`.
+-- Converts the JSON text of an entry to jsonb. Returns null if the text is invalid, or if the entry
+-- cannot be stored within `bytes_max`.
 create or replace function {schema}.storable_entry(json_text text, bytes_max integer) returns jsonb
   language plpgsql stable as $$
 declare
   data jsonb;
 begin
   data := {schema}.lossy_jsonb(json_text);
-  return case when {schema}.is_short(data)
-    or (select z.bytes <= bytes_max and not z.is_expanded from {schema}.json_size(data) z)
-    then data end;
+
+  return case
+    when {schema}.is_short(data)
+      or (select size.bytes <= bytes_max and not size.is_expanded
+          from {schema}.json_size(data) size)
+    then data
+  end;
 exception when data_exception or program_limit_exceeded then
   return null;
 end
 $$;
 
--- Returns the tenant and the attempt of a job whose handler may still log, or nulls. A handler may
--- go on for a moment after it has completed its job in a transaction, unless that is erased by then.
+-- Returns the tenant and the attempt of a job whose handler may still log, and otherwise nulls.
 create or replace function {schema}.logging_job(job_id bigint, token bigint,
   out tenant text, out attempt integer) language plpgsql as $$
 begin
-  -- The job is not locked, because the handler's own transaction may have done that.
+  -- The job is running under this lease. If it is in a batch, it gets a row of its own, which the
+  -- second try finds. It is not locked here, because the handler's own transaction may hold its
+  -- lock.
   for try in 1..2 loop
-    select j.tenant, j.attempt into tenant, attempt from {schema}.job j
+    select j.tenant, j.attempt
+      into tenant, attempt
+      from {schema}.job j
       where j.id = job_id and j.lease_token = token and j.batch_size is null;
     if found then
       return;
     end if;
+
     perform {schema}.split_whole(job_id, token);
   end loop;
 
-  select h.tenant, h.attempt into tenant, attempt from {schema}.job_history h
-    where h.id = job_id and h.state = 'completed' and h.finished_at > now() - interval '1 minute'
-      and h.batch_size is null and h.arguments is distinct from 'null'
+  -- A handler that has completed its job in a transaction may go on logging for a minute, unless
+  -- the job's arguments or its event have been erased.
+  select h.tenant, h.attempt
+    into tenant, attempt
+    from {schema}.job_history h
+    where h.id = job_id
+      and h.state = 'completed'
+      and h.finished_at > now() - interval '1 minute'
+      and h.batch_size is null
+      and h.arguments is distinct from 'null'
       and (h.event_seq is null or exists (
-        select from {schema}.event_at(h.event_seq, h.event_occurred_at) e
+        select
+        from {schema}.event_at(h.event_seq, h.event_occurred_at) e
         where e.headers -> 'postrider-erased' is null))
-    limit 1 for share;
+    limit 1
+    for share;
 end
 $$;
 
--- Appends a `chunk` of a run's entries, unless it has done so before. The arrays have the level, the
--- JSON text and the count of dropped entries for each. Returns whether the log has room for more.
+-- Appends a chunk of a run's entries to the log. `chunk` is its number within the run, by which a
+-- repeated call is recognized and ignored. Returns whether the log has room for more.
+--
+-- The arrays have one element for each entry: its level, its JSON text, and for a gap the number of
+-- entries that the engine has dropped. An entry that exceeds a limit becomes a gap too.
 create or replace function {schema}.append_log(
   job_id bigint, token bigint, chunk integer, levels text[], json_texts text[], gaps integer[])
   returns boolean language plpgsql security definer
@@ -53,7 +76,7 @@ create or replace function {schema}.append_log(
 declare
   entries_max constant integer := 10000;
   entry_bytes_max integer := (select t.data_bytes_max from {schema}.setting t);
-  bytes_max integer := 4 * entry_bytes_max;
+  log_bytes_max integer := 4 * entry_bytes_max;
   job record := {schema}.logging_job(job_id, token);
   at timestamptz := clock_timestamp();
   latest {schema}.log_entry;
@@ -66,39 +89,58 @@ begin
     return false;
   end if;
 
-  insert into {schema}.job_step as s (job_id, name, tenant, started_at, finished_at, check_at, has_log)
+  -- Locks the row without a name, also if the condition of the update is false.
+  insert into {schema}.job_step as s
+      (job_id, name, tenant, started_at, finished_at, check_at, has_log)
     values (append_log.job_id, '', job.tenant, now(), now(), {schema}.next_step_check(now()), true)
     on conflict on constraint a_step_is_stored_once do update
-      set has_log = true where s.has_log is null;
+      set has_log = true
+      where s.has_log is null;
 
-  select * into latest from {schema}.log_entry e
-    where e.job_id = append_log.job_id order by e.number desc limit 1;
+  select *
+    into latest
+    from {schema}.log_entry e
+    where e.job_id = append_log.job_id
+    order by e.number desc
+    limit 1;
   if (latest.lease_token, latest.chunk) = (token, chunk) then
     return true;
   end if;
 
   for given in select * from unnest(levels, json_texts, gaps) g(level, json_text, dropped) loop
-    data := case when coalesce(latest.number, 0) < entries_max
-      then {schema}.storable_entry(given.json_text, entry_bytes_max) end;
+    -- `data` stays null for an entry that is not stored.
+    data := case
+      when coalesce(latest.number, 0) < entries_max
+        then {schema}.storable_entry(given.json_text, entry_bytes_max)
+    end;
     bytes := octet_length(data::text);
-    if coalesce(latest.bytes_so_far, 0) + bytes > bytes_max then
+    if coalesce(latest.bytes_so_far, 0) + bytes > log_bytes_max then
       data := null;
     end if;
 
+    -- A gap right after another one only raises that one's count, up to the largest integer.
     if data is null and latest.dropped > 0 then
       latest.dropped := least(latest.dropped + greatest(given.dropped, 1)::bigint, 2147483647);
       entries[greatest(cardinality(entries), 1)] := latest;
       continue;
     end if;
 
-    latest := row(job_id, at, token, coalesce(latest.number, 0) + 1, job.attempt, chunk,
+    latest := row(
+      job_id,
+      at,
+      token,
+      coalesce(latest.number, 0) + 1,
+      job.attempt,
+      chunk,
+      -- The columns `bytes_so_far`, `dropped` and `level`:
       coalesce(latest.bytes_so_far, 0) + case when data is null then 0 else bytes end,
       case when data is null then greatest(given.dropped, 1) else 0 end,
-      case when data is not null then given.level end, data);
+      case when data is not null then given.level end,
+      data);
     entries := entries || latest;
   end loop;
 
-  -- Only a gap that has grown is stored already.
+  -- The only entry that can conflict is a stored gap whose count has grown.
   insert into {schema}.log_entry
     select e.job_id, e.at, token, e.number, e.attempt, append_log.chunk, e.bytes_so_far, e.dropped,
       e.level, e.data
@@ -106,7 +148,8 @@ begin
     on conflict on constraint an_entry_is_numbered_once do update
       set dropped = excluded.dropped, lease_token = excluded.lease_token, chunk = excluded.chunk;
 
-  return latest.number < entries_max and latest.bytes_so_far < bytes_max - 1024;
+  -- A log with no more than 1 KiB of room counts as full.
+  return latest.number < entries_max and latest.bytes_so_far < log_bytes_max - 1024;
 end
 $$;
 

@@ -1,10 +1,13 @@
--- Notes what a job completes without: a step whose failure its handler has not looked at, or a
--- value that its handler returned after `complete`.
+-- Notes two oversights of a handler whose job completes all the same:
+--
+-- - An *unseen* failure: a step has failed, and the handler never looked at the failure.
+-- - A *dropped* output: the handler returned a value after it had called `complete`.
 --
 -- The notes are in the job's row of `job_step` that has no name, so they move, expire and are
--- erased with its steps. They have no errors and no values, only names of steps.
+-- erased with its steps. They contain only names of steps, and neither errors nor values.
 
--- Notes a step that has failed unseen. The job is leased under `token`, or has completed already.
+-- Notes the unseen failure of a step, for up to 20 steps of a job. Does nothing unless the job is
+-- leased under `token`, or has completed.
 create or replace function {schema}.note_unseen_step(job_id bigint, token bigint, step text)
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -25,20 +28,24 @@ begin
     on conflict on constraint a_step_is_stored_once do update
       set unseen_steps = s.unseen_steps || step
       where s.unseen_steps is null
-        or cardinality(s.unseen_steps) < steps_max and step <> all(s.unseen_steps);
+        or (cardinality(s.unseen_steps) < steps_max and step <> all(s.unseen_steps));
 end
 $$;
 
--- Returns whether a job has completed with another output than the JSON that its handler has
--- `returned` afterwards. Only an enqueued job gets a note, because nobody awaits a delivery's output.
+-- Returns whether a job has completed with another output than the JSON text that its handler has
+-- `returned` afterwards, and notes that if so.
 create or replace function {schema}.note_dropped_output(job_id bigint, returned text)
   returns boolean language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   ended record;
 begin
-  select h.tenant, h.event_seq, h.output into ended from {schema}.job_completed h
-    where h.id = job_id and h.is_output_erased is null limit 1;
+  select h.tenant, h.event_seq, h.output
+    into ended
+    from {schema}.job_completed h
+    where h.id = job_id and h.is_output_erased is null
+    limit 1;
+
   if not found then
     return false;
   elsif ended.output is not null then
@@ -47,6 +54,7 @@ begin
     end if;
   end if;
 
+  -- Only an enqueued job gets the note, because nobody awaits the output of a delivery.
   if ended.event_seq is null then
     insert into {schema}.job_step
         (job_id, name, tenant, started_at, finished_at, check_at, has_dropped_output)
@@ -54,6 +62,7 @@ begin
         {schema}.next_step_check(now()), true)
       on conflict on constraint a_step_is_stored_once do update set has_dropped_output = true;
   end if;
+
   return true;
 end
 $$;

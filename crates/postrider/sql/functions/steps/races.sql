@@ -1,11 +1,14 @@
--- Races. One is stored as a step whose result names its winner, once the engine has decided it. The
--- steps and waits of its branches are ordinary ones.
-
--- Looks at an open wait of a running job again. Returns its `result` if it is over, and otherwise
--- the `delay` until its deadline. That is zero if the deadline has passed, but an earlier event may
--- still be on its way. A sleep waits for those too if they may end a wait that races it.
+-- Races: a handler runs several branches, and goes on with the one that ends first.
 --
--- If a rival has ended at `rival_at`, the delay is also zero until no earlier event can turn up.
+-- The steps and waits of the branches are ordinary ones. The engine decides the race, and then
+-- stores it as a step whose result names the winner.
+
+-- Checks an open wait of a running job again, for a race. Returns its `result` if it is over, and
+-- otherwise the `delay` until its deadline. `rival_at` is the time at which the wait of another
+-- branch has ended, or null.
+--
+-- A delay of zero means that the race cannot be decided yet, because an event from before the
+-- deadline or before `rival_at` may still be on its way.
 create or replace function {schema}.review_wait(
   job_id bigint, token bigint, name text, shift interval, rival_at timestamptz,
   out result jsonb, out delay interval)
@@ -14,101 +17,141 @@ create or replace function {schema}.review_wait(
   set jit = off set plan_cache_mode = force_generic_plan as $$
 declare
   at timestamptz := clock_timestamp() + shift;
-  w {schema}.job_step;
+  step {schema}.job_step;
   judged record;
 begin
   perform {schema}.hold_job(job_id, token);
-  select * into strict w from {schema}.job_step s
+
+  select *
+    into strict step
+    from {schema}.job_step s
     where s.job_id = review_wait.job_id and s.name = review_wait.name;
 
-  judged := {schema}.judge_wait(w, at, 2000);
-  w := judged.w;
-  if judged.verdict = 'over' and w.type is null and exists (
-      select from {schema}.job_step s
-      where s.job_id = w.job_id
+  -- The search passes over at most 2,000 events that do not count.
+  judged := {schema}.judge_wait(step, at, 2000);
+  step := judged.w;
+
+  -- A sleep that is over must not beat an earlier event that is not listed yet. That matters only
+  -- if the job has an open wait for an event or a condition.
+  if judged.verdict = 'over'
+    and step.type is null
+    and exists (
+      select
+      from {schema}.job_step s
+      where s.job_id = step.job_id
         and (s.finished_at is null and s.type is not null and s.kind is distinct from 'children')
-          is true) then
-    judged.verdict := case when {schema}.has_unlisted_events(w.due_at) then 'unknown' else 'over' end;
+          is true)
+  then
+    judged.verdict := case
+      when {schema}.has_unlisted_events(step.due_at) then 'unknown'
+      else 'over'
+    end;
   end if;
 
   if judged.verdict = 'over' then
-    w.lease_token := token;
-    result := {schema}.finish_wait(w, judged.event);
+    step.lease_token := token;
+    result := {schema}.finish_wait(step, judged.event);
     return;
   elsif judged.passed > 0 then
-    perform {schema}.keep_search_position(w);
+    perform {schema}.keep_search_position(step);
   end if;
 
-  delay := greatest(w.due_at - at, '0');
-  if rival_at is not null and w.kind is null and w.type is not null
-      and (judged.verdict <> 'waiting' or {schema}.has_unlisted_events(rival_at)) then
+  delay := greatest(step.due_at - at, '0');
+
+  -- A wait for an event may yet turn out to have ended before its rival.
+  if rival_at is not null
+    and step.kind is null
+    and step.type is not null
+    and (judged.verdict <> 'waiting' or {schema}.has_unlisted_events(rival_at))
+  then
     delay := '0';
   end if;
 end
 $$;
 
--- Returns when a wait of a job has ended. For an open condition, returns when it may have come true:
--- at the first event since its last check. A change without an event counts as before any deadline.
+-- Returns when a wait of a job has ended, so that the engine can tell which branch came first.
+--
+-- An open condition has just been found true by its handler, so this estimates when it became true:
+-- at the first event since its last check. Without such an event, the change counts as just before
+-- the earliest deadline of the job's open sleeps and waits for events.
 create or replace function {schema}.wait_ended_at(job_id bigint, name text) returns timestamptz
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  w {schema}.job_step;
+  step {schema}.job_step;
   changed_at timestamptz;
 begin
-  select * into strict w from {schema}.job_step s
+  select *
+    into strict step
+    from {schema}.job_step s
     where s.job_id = wait_ended_at.job_id and s.name = wait_ended_at.name;
-  if w.finished_at is not null then
-    return {step_ended_at(step => w)};
+  if step.finished_at is not null then
+    return {step_ended_at(step => step)};
   end if;
 
-  select min(next.occurred_at) into changed_at
-    from unnest({schema}.wait_streams(w)) s(hash)
+  select min(next.occurred_at)
+    into changed_at
+    from unnest({schema}.wait_streams(step)) stream(hash)
     cross join lateral (
-      select x.occurred_at from {schema}.listed_event x
-      where x.subject_hash = s.hash and x.id > w.listed_up_to order by x.id limit 1) next;
+      select listed.occurred_at
+      from {schema}.listed_event listed
+      where listed.subject_hash = stream.hash and listed.id > step.listed_up_to
+      order by listed.id
+      limit 1) next;
 
-  return least(clock_timestamp(), w.due_at, coalesce(changed_at, (
-    select min(s.due_at) - interval '1 microsecond' from {schema}.job_step s
-    where s.job_id = w.job_id and (s.finished_at is null and s.kind is null) is true)));
+  return least(
+    clock_timestamp(),
+    step.due_at,
+    coalesce(changed_at, (
+      select min(s.due_at) - interval '1 microsecond'
+      from {schema}.job_step s
+      where s.job_id = step.job_id and (s.finished_at is null and s.kind is null) is true)));
 end
 $$;
 
--- Ends the waits among some calls of a locked job, and cancels their children.
+-- Ends those of the steps `names` that are waits, and cancels their children. They belong to a
+-- branch that has lost, or to code that no longer exists. The caller has locked the job.
 create or replace function {schema}.end_calls(job_id bigint, names text[]) returns void
   language plpgsql as $$
 declare
-  w {schema}.job_step;
-  has_freed boolean;
+  step {schema}.job_step;
+  has_freed_event boolean;
 begin
-  -- An event that such a wait has got is free again for the job's next wait, so no search may
-  -- continue behind it.
+  -- Deletes the sleeps, waits and conditions that are open, and the waits that have got an event.
   with ended as (
     delete from {schema}.job_step s
-    where s.job_id = end_calls.job_id and s.name = any(names)
+    where s.job_id = end_calls.job_id
+      and s.name = any(names)
       and (s.kind is null or s.kind = 'condition')
       and (s.finished_at is null or s.event_seq is not null) is true
     returning s.event_seq
   )
-  select count(e.event_seq) > 0 into has_freed from ended e;
-  if has_freed then
-    update {schema}.job_step s set listed_up_to = null
+  select count(e.event_seq) > 0 into has_freed_event from ended e;
+
+  -- Such an event is free again for the job's next wait. The stored search positions may lie beyond
+  -- it, so they are cleared.
+  if has_freed_event then
+    update {schema}.job_step s
+      set listed_up_to = null
       where s.job_id = end_calls.job_id and (s.kind is null and s.listed_up_to is not null) is true;
   end if;
 
-  -- A step with children stays, because it links them to their parent. No retry repeats it.
-  for w in
-    update {schema}.job_step s set is_handled = true
+  -- A step with children stays, because it links them to their parent. It is marked as handled, so
+  -- that no retry repeats it.
+  for step in
+    update {schema}.job_step s
+    set is_handled = true
     where s.job_id = end_calls.job_id and s.name = any(names) and (s.kind = 'children') is true
     returning s.*
   loop
-    perform {schema}.cancel_children(w);
-    perform {schema}.finish_wait(w, null) where w.finished_at is null;
+    perform {schema}.cancel_children(step);
+    perform {schema}.finish_wait(step, null) where step.finished_at is null;
   end loop;
 end
 $$;
 
--- Stores a race, and ends the `losers`: the steps and waits at which its other branches stand.
+-- Stores a decided race as the step `name`, and ends the `losers`. Those are the steps and waits
+-- that its other branches had reached.
 create or replace function {schema}.end_race(
   job_id bigint, token bigint, name text, output jsonb, duration interval, losers text[])
   returns void language plpgsql security definer
@@ -118,20 +161,25 @@ begin
   perform {schema}.end_calls(job_id, losers);
   perform {schema}.store_step(job_id, token, name, output, duration, null);
 
-  -- The mark tells a race from a step whose own result has a `winner`.
-  update {schema}.job_step s set selection = jsonb_build_object('is_race', true)
+  -- `is_race` tells a race from an ordinary step whose result happens to have a `winner`.
+  update {schema}.job_step s
+    set selection = jsonb_build_object('is_race', true)
     where s.job_id = end_race.job_id and s.name = end_race.name;
 end
 $$;
 
--- Keeps events from a wait that its handler has given up, until that asks for it again.
+-- Keeps events from ending a wait that its handler has given up. Events find a wait by its hash,
+-- which is restored if the handler asks for the wait again.
 create or replace function {schema}.leave_wait(job_id bigint, token bigint, name text)
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
   perform {schema}.hold_job(job_id, token);
-  update {schema}.job_step s set subject_hash = null
-    where s.job_id = leave_wait.job_id and s.name = leave_wait.name
+
+  update {schema}.job_step s
+    set subject_hash = null
+    where s.job_id = leave_wait.job_id
+      and s.name = leave_wait.name
       and (s.finished_at is null and s.kind is null) is true;
 end
 $$;

@@ -1,8 +1,10 @@
 -- Lets a running job learn of its cancellation before it begins a step.
 
--- Returns whether a running job is cancelled. The cancellation of a parent may not have reached it
--- yet: that parent is still running, has very many children, or found this one locked. The job is
--- then asked to stop here, unless its handler's transaction has locked it.
+-- Returns whether a running job is cancelled, by itself or through its group or an ancestor.
+--
+-- The cancellation of an ancestor may not have reached the job yet: the ancestor is still running,
+-- has very many children, or found this job locked. This function then requests the job's
+-- cancellation itself, unless the handler's transaction has locked the job.
 create or replace function {schema}.notice_cancellation(job_id bigint, token bigint) returns boolean
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -10,33 +12,44 @@ create or replace function {schema}.notice_cancellation(job_id bigint, token big
 declare
   is_cancelled boolean;
   may_be_child boolean;
-  child bigint := job_id;
+  child_id bigint := job_id;
   link record;
 begin
-  select j.cancel_requested_at is not null, j.is_awaited into is_cancelled, may_be_child
-    from {schema}.job j where j.id = job_id and j.lease_token = token;
+  select j.cancel_requested_at is not null, j.is_awaited
+    into is_cancelled, may_be_child
+    from {schema}.job j
+    where j.id = job_id and j.lease_token = token;
   if is_cancelled or may_be_child is not true then
     return is_cancelled is true;
   end if;
 
+  -- Walks up the ancestors. The loop exits when it finds a cancellation.
   loop
-    select * into link from ({step_of_child(child => child)}) l;
+    select * into link from ({step_of_child(child => child_id)}) l;
     if not found then
       return false;
     end if;
 
-    exit when link.cancel_from <= child;
+    -- The child's group is being cancelled, and the child's turn is still to come.
+    exit when link.cancel_from <= child_id;
+
+    -- A parent's cancellation reaches only the attached children for which it still waits.
     if link.is_detached or link.parent_id is null or link.finished_at is not null then
       return false;
     end if;
 
-    child := link.parent_id;
-    exit when (select j.cancel_requested_at is not null from {schema}.job j where j.id = child);
+    child_id := link.parent_id;
+    exit when (select j.cancel_requested_at is not null from {schema}.job j where j.id = child_id);
   end loop;
 
-  update {schema}.job j set cancel_requested_at = now() where j.id = (
-    select l.id from {schema}.job l where l.id = job_id and l.lease_token = token
-    for no key update skip locked);
+  update {schema}.job j
+    set cancel_requested_at = now()
+    where j.id = (
+      select free.id
+      from {schema}.job free
+      where free.id = job_id and free.lease_token = token
+      for no key update skip locked);
+
   return true;
 end
 $$;

@@ -1,48 +1,57 @@
--- What lets an engine check a run against the earlier runs of its job. It is kept in the job's row
--- of `job_step` that has no name:
+-- A job's *record*, with which an engine checks a run against the earlier runs of that job. It is
+-- kept in these columns of the job's row of `job_step` that has no name:
 --
---   first_version    of the code that first asked for a step
---   highest_version  of the code that has gone on with the job; no lower one may
---   outline          which steps a right run may leave out or repeat; only engines read it
---   differences      those that a run has warned of, or that an operator has allowed
---   hold             the difference that keeps the job from going on
---   since            when a held job last got a new chance, from which its checks back off
+--   first_version    the workflow version that first asked for a step
+--   highest_version  the highest workflow version that has continued the job; no lower one may
+--   outline          the steps that a correct run may leave out or repeat; only engines read it
+--   differences      those from earlier runs that were warned of, or that an operator has allowed
+--   hold             the difference for which the job is held
+--   since            when a held job last got a new chance; its checks back off from that time
 --
--- A held job is an ordinary pending job. Each of its runs stops at the difference again, until the
--- code or an operator removes that.
+-- A held job is an ordinary pending job. Each of its runs stops at the difference again, until new
+-- code or an operator removes that difference.
 
--- Returns a job's first and highest version, or null if it has no steps. Those that version 0.2.0
--- began count as version 1.
+-- Returns a job's first and highest workflow version as an array, or null if it has no steps. A job
+-- that release 0.2.0 began has steps but no record, and counts as workflow version 1.
 create or replace function {schema}.versions_of_job(job_id bigint) returns integer[]
   language plpgsql stable set enable_seqscan = off set jit = off as $$
 begin
+  -- The record's empty name sorts before that of any step.
   return (
     select array[coalesce(s.first_version, 1), coalesce(s.highest_version, 1)]
     from {schema}.job_step s
-    where s.job_id = versions_of_job.job_id and (s.name <> '' or s.first_version is not null) is true
-    order by s.name limit 1);
+    where s.job_id = versions_of_job.job_id
+      and (s.name <> '' or s.first_version is not null) is true
+    order by s.name
+    limit 1);
 end
 $$;
 
--- Returns the outline of a job that version 0.2.0 began. That noted nothing about steps inside
--- steps, so any step that ended while another ran may have been one.
+-- Returns the outline of a job that release 0.2.0 began. That release did not note which steps ran
+-- inside other steps, and a later run rightly leaves those out. So the outline excuses every step
+-- that ended while another one ran.
 create or replace function {schema}.outline_of_older_steps(job_id bigint) returns jsonb
   language sql stable as $$
   with steps as materialized (
-    select s.name, s.started_at, s.finished_at, s.due_at is null or s.kind = 'failure' as is_work
-    from {schema}.job_step s where s.job_id = outline_of_older_steps.job_id and s.name <> ''
+    select s.name, s.started_at, s.finished_at,
+      s.due_at is null or s.kind = 'failure' as is_work
+    from {schema}.job_step s
+    where s.job_id = outline_of_older_steps.job_id and s.name <> ''
   )
   select jsonb_build_object('excused', array(
-    select i.name from steps i
+    select nested.name
+    from steps nested
     where exists (
-      select from steps o
-      where o.is_work and i.finished_at > o.started_at and i.finished_at < o.finished_at)))
+      select
+      from steps enclosing
+      where enclosing.is_work
+        and nested.finished_at > enclosing.started_at
+        and nested.finished_at < enclosing.finished_at)))
 $$;
 
-drop function if exists {schema}.stored_steps(bigint, bigint);
-
--- Returns a job's steps and its record, which it creates for a job without one. With a null
--- `version` it only reads, for a rehearsal.
+-- Returns a job's steps and its record, and creates the record if the job has none. `version` is
+-- the handler's workflow version. A rehearsal passes null, and then nothing is written and no lease
+-- is checked.
 create or replace function {schema}.load_steps(job_id bigint, token bigint, version integer)
   returns setof {schema}.job_step language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -60,12 +69,16 @@ begin
   for step in select * from {schema}.job_step s where s.job_id = load_steps.job_id loop
     has_steps := has_steps or step.name <> '';
     has_record := has_record or step.first_version is not null;
+
+    -- The row without a name may exist without a record, for the job's progress or log.
     continue when step.name = '' and step.first_version is null;
     return next step;
   end loop;
+
   if has_record then
     return;
   elsif version is null then
+    -- A rehearsal gets a record that is not stored.
     step := null;
     step.name := '';
     step.outline := {schema}.outline_of_older_steps(job_id);
@@ -73,26 +86,34 @@ begin
     return;
   end if;
 
-  -- The commit of the first step flushes this one too.
+  -- The commit need not wait for the disk, because that of the first step flushes it too.
   perform set_config('synchronous_commit', 'off', true);
-  insert into {schema}.job_step as s
-      (job_id, name, tenant, started_at, finished_at, check_at, first_version, highest_version,
-        outline)
-    select load_steps.job_id, '', job_tenant, now(), now(), {step_check_at(at => now(), setting => t)},
-      case when has_steps then 1 else version end, case when has_steps then 1 else version end,
+
+  -- A job that has steps but no record was begun by release 0.2.0.
+  insert into {schema}.job_step as s (
+      job_id, name, tenant, started_at, finished_at, check_at,
+      first_version, highest_version, outline)
+    select load_steps.job_id, '', job_tenant, now(), now(),
+      {step_check_at(at => now(), setting => t)},
+      case when has_steps then 1 else version end,
+      case when has_steps then 1 else version end,
       case when has_steps then {schema}.outline_of_older_steps(load_steps.job_id) end
     from {schema}.setting t
     on conflict on constraint a_step_is_stored_once do update
-      set first_version = excluded.first_version, highest_version = excluded.highest_version,
+      set first_version = excluded.first_version,
+        highest_version = excluded.highest_version,
         outline = excluded.outline
     returning s.* into step;
   return next step;
 end
 $$;
 
--- Stores what a run has learned before it goes on, and ends its job's hold. `renamed` is an array
--- of former and new names, `dropped` are open waits that the code no longer has, and `warnings` is
--- an array of new differences, or null.
+-- Stores what a run has learned about its job's steps before it goes on, and ends the hold of a
+-- held job.
+--
+--   renamed   an array of pairs, each with the former and the new name of a step
+--   dropped   the open waits that the code no longer has
+--   warnings  an array of new differences, or null
 create or replace function {schema}.keep_record(
   job_id bigint, token bigint, version integer, outline jsonb, renamed jsonb, dropped text[],
   warnings jsonb)
@@ -103,56 +124,77 @@ declare
 begin
   perform {schema}.hold_job(job_id, token);
 
+  -- Renames the steps. An unfinished failure that already has the new name gives way.
   for pair in select * from jsonb_array_elements(renamed) loop
     delete from {schema}.job_step s
-      where s.job_id = keep_record.job_id and s.name = pair ->> 1
+      where s.job_id = keep_record.job_id
+        and s.name = pair ->> 1
         and (s.kind = 'failure' and s.finished_at is null) is true;
-    update {schema}.job_step s set name = pair ->> 1
+
+    update {schema}.job_step s
+      set name = pair ->> 1
       where s.job_id = keep_record.job_id and s.name = pair ->> 0;
   end loop;
 
-  -- A wait that has got its event meanwhile keeps it.
+  -- Ends the dropped waits that are still open. One that has got its event meanwhile keeps it.
   perform {schema}.end_calls(job_id, array(
-      select s.name from {schema}.job_step s
-      where s.job_id = keep_record.job_id and s.name = any(dropped) and (s.finished_at is null) is true))
+      select s.name
+      from {schema}.job_step s
+      where s.job_id = keep_record.job_id
+        and s.name = any(dropped)
+        and (s.finished_at is null) is true))
     where dropped <> '{}';
 
   update {schema}.job_step s
-    set highest_version = greatest(s.highest_version, version), outline = keep_record.outline,
+    set highest_version = greatest(s.highest_version, version),
+      outline = keep_record.outline,
       differences = coalesce(s.differences || warnings, warnings, s.differences),
-      hold = null, since = null
+      hold = null,
+      since = null
     where s.job_id = keep_record.job_id and s.name = '';
 end
 $$;
 
--- Holds a running job because of a difference, and returns the delay until its next check. That
--- doubles up to six hours, but stays short while a worker with the needed version is running.
+-- Makes a running job a held job because of a `difference`, and returns the delay until its next
+-- check.
 create or replace function {schema}.hold_for_difference(
   job_id bigint, token bigint, difference jsonb, shift interval)
   returns interval language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   at timestamptz := clock_timestamp() + shift;
-  lasted interval;
+  held_for interval;
 begin
   perform {schema}.hold_job(job_id, token);
+
   update {schema}.job_step s
-    set hold = difference || jsonb_build_object('found_at', coalesce(s.hold -> 'found_at', to_jsonb(at))),
+    set hold = difference
+        || jsonb_build_object('found_at', coalesce(s.hold -> 'found_at', to_jsonb(at))),
       since = coalesce(s.since, at)
     where s.job_id = hold_for_difference.job_id and s.name = ''
-    returning at - s.since into lasted;
+    returning at - s.since into held_for;
 
-  if (select {has_worker_of_version(
-        subscription => j.subscription_id, version => (difference -> 'needed_version')::integer)}
-      from {schema}.job j where j.id = job_id) then
-    return least(greatest(lasted / 4, '0.5 seconds'), '10 seconds');
+  -- The delay stays short while a worker with the needed workflow version is running, because that
+  -- worker may get the job next.
+  if (
+    select {has_worker_of_version(
+      subscription => j.subscription_id, version => (difference -> 'needed_version')::integer)}
+    from {schema}.job j
+    where j.id = job_id)
+  then
+    return least(greatest(held_for / 4, '0.5 seconds'), '10 seconds');
   end if;
-  return least(greatest(lasted, '10 seconds'), '6 hours');
+
+  -- Otherwise it doubles with each check.
+  return least(greatest(held_for, '10 seconds'), '6 hours');
 end
 $$;
 
--- Makes the next 1,000 held jobs due, as far as they are selected, and with `allows` accepts their
--- differences. Returns how many those were, and the last id read unless it is the end.
+-- Makes held jobs due: those with these `ids`, or if that is null the next 1,000 above the id
+-- `after`. `subscriptions` narrows the choice unless it is null. With `allows`, the jobs'
+-- differences are accepted. Without it, the jobs stay held and are only checked again.
+--
+-- Returns the number of `jobs`, and the `last` id that it has read, which is null at the end.
 create or replace function {schema}.release_held_jobs(
   ids bigint[], subscriptions integer[], allows boolean, after bigint, shift interval,
   out jobs bigint, out last bigint)
@@ -160,37 +202,53 @@ create or replace function {schema}.release_held_jobs(
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   at timestamptz := now() + shift;
-  chosen bigint[];
+  released_ids bigint[];
 begin
   if ids is null then
     ids := array(
-      select s.job_id from {schema}.job_step s where s.hold is not null and s.job_id > after
-      order by s.job_id limit 1000);
+      select s.job_id
+      from {schema}.job_step s
+      where s.hold is not null and s.job_id > after
+      order by s.job_id
+      limit 1000);
     last := ids[1000];
   end if;
 
-  -- A job that is being moved to another database stays as it is.
   with released as (
     update {schema}.job_step s
     set since = case when not allows then at end,
       hold = case when not allows then s.hold end,
-      differences = case when not allows then s.differences
-        else coalesce(s.differences, '[]') || (s.hold || '{"state": "allowed"}') end,
-      highest_version = case when allows and s.hold ? 'needed_version'
-        then (s.hold -> 'version')::integer else s.highest_version end
-    where s.job_id = any(ids) and s.name = '' and s.hold is not null and (
-      select j.due_at < {schema}.tenant_horizon()
-        and coalesce(j.subscription_id = any(subscriptions), true)
-      from {schema}.job j where j.id = s.job_id)
+      differences = case
+        when not allows then s.differences
+        else coalesce(s.differences, '[]') || (s.hold || '{"state": "allowed"}')
+      end,
+      -- A job that was held for a higher workflow version may now go on with the lower one.
+      highest_version = case
+        when allows and s.hold ? 'needed_version' then (s.hold -> 'version')::integer
+        else s.highest_version
+      end
+    where s.job_id = any(ids)
+      and s.name = ''
+      and s.hold is not null
+      and (
+        -- A job that is due beyond the horizon is being moved to another database, and stays as it
+        -- is.
+        select j.due_at < {schema}.tenant_horizon()
+          and coalesce(j.subscription_id = any(subscriptions), true)
+        from {schema}.job j
+        where j.id = s.job_id)
     returning s.job_id
   )
-  select array_agg(r.job_id), count(*) into chosen, jobs from released r;
+  select array_agg(r.job_id), count(*) into released_ids, jobs from released r;
 
-  -- A job that is running or locked now gets its next check within seconds.
+  -- A job that is running or locked now is skipped. It gets its next check within seconds anyway.
   with made_due as (
-    update {schema}.job j set due_at = least(j.due_at, at)
+    update {schema}.job j
+    set due_at = least(j.due_at, at)
     where j.id = any(array(
-      select l.id from {schema}.job l where l.id = any(chosen) and l.state = 'pending'
+      select free.id
+      from {schema}.job free
+      where free.id = any(released_ids) and free.state = 'pending'
       for no key update skip locked))
     returning j.subscription_id, j.lane_id
   )
@@ -198,9 +256,9 @@ begin
 end
 $$;
 
--- Returns those of some steps that are not stored, although the handler has saved them in its
--- transactions. `may_commit` says that one of those may still be open: it would have locked the
--- job.
+-- Checks the steps `names`, which a handler has saved in its own transactions. Returns those that
+-- are not stored as `missing`. `may_commit` is true if such a transaction may still be open, which
+-- shows in its lock on the job.
 create or replace function {schema}.uncommitted_steps(job_id bigint, token bigint, names text[],
   out missing text[], out may_commit boolean)
   language plpgsql security definer
@@ -209,16 +267,23 @@ create or replace function {schema}.uncommitted_steps(job_id bigint, token bigin
 begin
   missing := names;
 
-  -- The second look is for a transaction that has committed since the first.
+  -- The second look is for a transaction that has committed between the first look and the test of
+  -- the lock.
   for look in 1..2 loop
     missing := array(
-      select n.name from unnest(missing) n(name)
-      where (select s.finished_at is not null from {schema}.job_step s
+      select n.name
+      from unnest(missing) n(name)
+      where (
+        select s.finished_at is not null
+        from {schema}.job_step s
         where s.job_id = uncommitted_steps.job_id and s.name = n.name) is not true);
     exit when missing = '{}' or look = 2;
 
+    -- Taking the lock is a write, for which the commit need not wait for the disk.
     perform set_config('synchronous_commit', 'off', true);
-    perform from {schema}.job j where j.id = job_id and j.lease_token = token
+    perform
+      from {schema}.job j
+      where j.id = job_id and j.lease_token = token
       for no key update skip locked;
     may_commit := not found;
   end loop;

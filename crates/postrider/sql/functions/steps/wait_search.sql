@@ -1,98 +1,127 @@
--- Finds the event that ends a wait: the oldest in its streams that it hears and has not had.
+-- Finds the event that ends a wait. That is the oldest event in the wait's streams that the wait
+-- hears and that has not ended another wait of its job. `wait_selection.sql` defines *stream* and
+-- *hear*.
 --
--- A search leaves a position, which says that it has passed over all earlier events, among those
--- listed up to `listed_up_to`. The wait continues there, and so does the job's next wait for the
--- same events.
+-- A search stores its *position* in the wait's row: the time `event_occurred_at`, and the seq
+-- `search_seq` or, once the wait has its event, `event_seq`. The search has passed over all earlier
+-- events, among those that were listed up to the id `listed_up_to`. The wait's next search
+-- continues at that position, and so does the job's next wait for the same events.
 
-drop function if exists {schema}.last_listed(bigint), {schema}.search_start({schema}.job_step),
-  {schema}.awaited_event({schema}.job_step, boolean);
+-- Release 0.1.1 had this function.
+drop function if exists {schema}.awaited_event({schema}.job_step, boolean);
 
--- Returns those of a wait's streams that have events, and the id of the last listed event. Listings
--- take turns, so later ones have higher ids.
+-- Returns those `streams` of the wait `w` that have events, and the highest id in `listed_event`
+-- among those events, or 0. Only one transaction lists at a time, so events that are listed later
+-- have higher ids.
 create or replace function {schema}.listed_streams(
   w {schema}.job_step, out streams bigint[], out last_id bigint) language plpgsql stable as $$
 declare
   stream bigint;
 begin
   last_id := 0;
+
   foreach stream in array {schema}.wait_streams(w) loop
-    if exists (select from {schema}.listed_event x where x.subject_hash = stream) then
+    if exists (select from {schema}.listed_event listed where listed.subject_hash = stream) then
       streams := streams || stream;
       last_id := greatest(last_id, (
-        select x.id from {schema}.listed_event x
-        where x.subject_hash = stream and x.id is not null order by x.id desc limit 1));
+        select listed.id
+        from {schema}.listed_event listed
+        where listed.subject_hash = stream and listed.id is not null
+        order by listed.id desc
+        limit 1));
     end if;
   end loop;
 end
 $$;
 
--- Returns where a wait's search starts: at the last position, or at an earlier event that was
--- listed afterwards because it committed late.
+-- Returns the time and the seq at which the search of the wait `w` starts.
 create or replace function {schema}.search_start(
   w {schema}.job_step, streams bigint[], out occurred_at timestamptz, out seq bigint)
   language plpgsql stable as $$
 declare
+  -- The wait whose position is used.
   earlier {schema}.job_step := w;
 begin
+  -- A wait without a position of its own uses that of the job's last wait for the same events.
   if w.search_seq is null then
     select s.event_occurred_at, s.event_seq, s.listed_up_to, s.since, s.selection
       into earlier.event_occurred_at, earlier.search_seq, earlier.listed_up_to, earlier.since,
         earlier.selection
       from {schema}.job_step s
       where s.job_id = w.job_id and s.subject_hash = w.subject_hash and s.event_seq is not null
-      order by s.event_seq desc limit 1;
+      order by s.event_seq desc
+      limit 1;
   end if;
 
-  if earlier.listed_up_to is null or earlier.since > coalesce(w.since, '-infinity')
-      or earlier.selection is distinct from w.selection then
+  -- The search starts at the beginning if there is no position, or if the earlier wait may have
+  -- passed over events that count for this one.
+  if earlier.listed_up_to is null
+    or earlier.since > coalesce(w.since, '-infinity')
+    or earlier.selection is distinct from w.selection
+  then
     occurred_at := '-infinity';
     seq := 0;
     return;
   end if;
 
-  select c.occurred_at, c.seq into occurred_at, seq from (
-    select earlier.event_occurred_at, earlier.search_seq
-    union all
-    select later.* from unnest((select streams)) s(hash) cross join lateral (
-      select x.occurred_at, x.seq from {schema}.listed_event x
-      where x.subject_hash = s.hash and x.id > earlier.listed_up_to
-      order by x.id) later) c(occurred_at, seq)
-    order by 1, 2 limit 1;
+  -- It starts at the position, or at an older event that committed late and so was listed
+  -- afterwards.
+  select candidate.occurred_at, candidate.seq
+    into occurred_at, seq
+    from (
+      select earlier.event_occurred_at, earlier.search_seq
+      union all
+      select later.*
+      from unnest((select streams)) stream(hash)
+      cross join lateral (
+        select listed.occurred_at, listed.seq
+        from {schema}.listed_event listed
+        where listed.subject_hash = stream.hash and listed.id > earlier.listed_up_to
+        order by listed.id) later) candidate(occurred_at, seq)
+    order by 1, 2
+    limit 1;
 end
 $$;
 
--- Returns whether an event has ended one of a job's waits.
+-- Returns whether the event `seq` has ended one of a job's waits.
 create or replace function {schema}.has_had_event(job bigint, seq bigint) returns boolean
   language plpgsql stable as $$
 begin
-  -- The row comparison and the order make the plan use job_step_to_renumber, so that it does not
-  -- read all steps of the job.
+  -- The row comparison and the order make the plan use the index job_step_to_renumber, so that it
+  -- does not read all steps of the job.
   return seq is not null and (
-    select s.event_seq = seq and s.job_id = job from {schema}.job_step s
+    select s.event_seq = seq and s.job_id = job
+    from {schema}.job_step s
     where (s.event_seq, s.job_id) >= (seq, job) and s.event_seq is not null
-    order by s.event_seq, s.job_id limit 1) is true;
+    order by s.event_seq, s.job_id
+    limit 1) is true;
 end
 $$;
 
--- Keeps an event from all waits of a job, if its wait `name` has it. The caller has locked the job,
--- and then deletes that wait. Unlike its `seq`, an event's id stays the same in a tenant's move.
+-- Keeps an event from ending any wait of a job again, provided that it has ended the wait `name`.
+-- The caller has locked the job, and then deletes that wait.
+--
+-- The job's row without a name lists the latest 1,000 such events. It has their ids, because a
+-- tenant's move changes their seqs.
 create or replace function {schema}.pass_over_event(job_id bigint, name text, event_id uuid)
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  insert into {schema}.job_step as r
+  insert into {schema}.job_step as unnamed
       (job_id, name, tenant, started_at, finished_at, check_at, passed_event_ids)
     select s.job_id, '', s.tenant, now(), now(), {schema}.next_step_check(now()), array[event_id]
     from {schema}.job_step s
-    where s.job_id = pass_over_event.job_id and s.name = pass_over_event.name
-      and {has_heard_event(step => s)} and s.output ->> 'id' = event_id::text
+    where s.job_id = pass_over_event.job_id
+      and s.name = pass_over_event.name
+      and {has_heard_event(step => s)}
+      and s.output ->> 'id' = event_id::text
     on conflict on constraint a_step_is_stored_once do update
-      set passed_event_ids = (excluded.passed_event_ids || r.passed_event_ids)[1:1000];
+      set passed_event_ids = (excluded.passed_event_ids || unnamed.passed_event_ids)[1:1000];
 end
 $$;
 
--- Returns the event if it can end a wait, and otherwise null. `own_seq` is that of the job's own
--- event.
+-- Returns the event at `seq` and `occurred_at` if it can end the wait `w`, and otherwise null.
+-- `own_seq` is the event that the job itself delivers, which ends none of its waits.
 create or replace function {schema}.unused_event(
   w {schema}.job_step, own_seq bigint, seq bigint, occurred_at timestamptz)
   returns {schema}.event language plpgsql stable as $$
@@ -104,32 +133,48 @@ begin
   end if;
 
   select * into e from {schema}.event_at(unused_event.seq, unused_event.occurred_at);
-  if (e.subject = w.subject and {schema}.hears_tenant(w, e.tenant)
-      and {schema}.hears_type(w, e.type) and e.headers -> 'postrider-erased' is null)
-      is not true then
+
+  -- The event may be gone or erased, or belong to another subject with the same hash.
+  if (e.subject = w.subject
+      and {schema}.hears_tenant(w, e.tenant)
+      and {schema}.hears_type(w, e.type)
+      and e.headers -> 'postrider-erased' is null) is not true
+  then
     return null;
-  elsif (select e.id = any(r.passed_event_ids) from {schema}.job_step r
-      where r.job_id = w.job_id and r.name = '') then
+  -- An operator has passed over the event, with `pass_over_event`.
+  elsif (
+    select e.id = any(unnamed.passed_event_ids)
+    from {schema}.job_step unnamed
+    where unnamed.job_id = w.job_id and unnamed.name = '')
+  then
     return null;
   elsif w.selection is null then
     return e;
   end if;
 
-  return case when e.occurred_at >= now() - {schema}.retention_of(e.type)
-    and {filter_verdict(filter => (w.selection ->> 'filter')::jsonpath, event => e)} is null
-    then e end;
+  -- A selection may have types with different retentions, and a filter. The filter's verdict is
+  -- null for an event that passes.
+  return case
+    when e.occurred_at >= now() - {schema}.retention_of(e.type)
+      and {filter_verdict(filter => (w.selection ->> 'filter')::jsonpath, event => e)} is null
+    then e
+  end;
 end
 $$;
 
--- Returns the time of the oldest event that may count for a wait.
+-- Returns the time of the oldest event that may count for the wait `w`: its `since`, but no earlier
+-- than the retention of its type. For a selection that is the longest retention of any type.
 create or replace function {schema}.counts_since(w {schema}.job_step) returns timestamptz
   language sql stable as $$
   select greatest(w.since,
     now() - {schema}.retention_of(case when w.selection is null then w.type else '**' end))
 $$;
 
--- Searches a wait's streams, and gives up after it has `passed` over `passed_max` events. Returns
--- the event, or else the position that it has reached.
+-- Searches the listed events in the `streams` of the wait `w`, oldest first. It gives up once it
+-- has passed over `passed_max` events that do not count.
+--
+-- Returns the `event` if it has found one, the position after the last event that it has passed
+-- over, and how many it has `passed`.
 create or replace function {schema}.search_streams(
   w {schema}.job_step, streams bigint[], passed_max integer,
   out event {schema}.event, out occurred_at timestamptz, out seq bigint, out passed integer)
@@ -137,38 +182,50 @@ create or replace function {schema}.search_streams(
 declare
   since timestamptz := {schema}.counts_since(w);
   own_seq bigint := (select j.event_seq from {schema}.job j where j.id = w.job_id);
-  start record := {schema}.search_start(w, streams);
+  reached record := {schema}.search_start(w, streams);
 begin
   passed := 0;
-  if start.occurred_at < since then
-    start.occurred_at := since;
-    start.seq := 0;
+  if reached.occurred_at < since then
+    reached.occurred_at := since;
+    reached.seq := 0;
   end if;
 
-  -- One probe at a time, so that no plan reads and sorts all events of the subject.
+  -- Each turn probes every stream for its next event, and takes the oldest of those. A single query
+  -- could get a plan that reads and sorts all events of the subject.
   while passed < passed_max loop
-    select head.* into start from unnest((select streams)) s(hash) cross join lateral (
-      select x.occurred_at, x.seq from {schema}.listed_event x
-      where x.subject_hash = s.hash and (x.occurred_at, x.seq) >= (start.occurred_at, start.seq)
-      order by x.occurred_at, x.seq limit 1) head
-      order by 1, 2 limit 1;
+    select head.*
+      into reached
+      from unnest((select streams)) stream(hash)
+      cross join lateral (
+        select listed.occurred_at, listed.seq
+        from {schema}.listed_event listed
+        where listed.subject_hash = stream.hash
+          and (listed.occurred_at, listed.seq) >= (reached.occurred_at, reached.seq)
+        order by listed.occurred_at, listed.seq
+        limit 1) head
+      order by 1, 2
+      limit 1;
     exit when not found;
 
-    event := {schema}.unused_event(w, own_seq, start.seq, start.occurred_at);
+    event := {schema}.unused_event(w, own_seq, reached.seq, reached.occurred_at);
     exit when event.seq is not null;
 
-    start.seq := start.seq + 1;
-    occurred_at := start.occurred_at;
-    seq := start.seq;
+    reached.seq := reached.seq + 1;
+    occurred_at := reached.occurred_at;
+    seq := reached.seq;
     passed := passed + 1;
   end loop;
 end
 $$;
 
--- Replaces the `event` that a search has found by an older one that it has overtaken. Relays commit
--- in any order, a scan may pass an event that commits late, and the past of a newly awaited type is
--- listed ahead of its fan-out. Reads the `unlisted` events itself if they are null. Returns no
--- event while they are too many to read, or once it has `passed` over `passed_max` of them.
+-- Replaces the `event` that a search has found by an older, unlisted event that can end the wait
+-- `w`, if there is one. An event can overtake an older one in three ways: relays commit in any
+-- order, a scan may pass an event that commits late, and the past of a newly awaited type is listed
+-- ahead of its fan-out.
+--
+-- `unlisted` is a result of `read_unlisted`, or null to have it read here. The returned `event` is
+-- null if the answer is not known yet: there are too many unlisted events to read, or the search
+-- has `passed` over `passed_max` of them.
 create or replace function {schema}.search_overtaken(
   w {schema}.job_step, inout event {schema}.event, unlisted jsonb, passed_max integer,
   out passed integer) language plpgsql stable as $$
@@ -184,15 +241,19 @@ begin
   if unlisted is null then
     unlisted := {schema}.read_unlisted(event.occurred_at, event.seq - 1, w.subject);
   end if;
+
   if event.seq > (unlisted -> 'complete_below')::bigint then
     event := null;
     return;
   end if;
 
+  -- Each stream is an array of `[occurred_at, seq]`, for one tenant and type that the wait hears.
   for stream in
-    select t.value from (select w.tenant union select '') n(tenant)
-    cross join jsonb_each(unlisted -> {schema}.subject_hash(n.tenant, '*', w.subject)::text) t
-    where {schema}.hears_tenant(w, n.tenant) and {schema}.hears_type(w, t.key)
+    select by_type.value
+    from (select w.tenant union select '') tenants(tenant)
+    cross join
+      jsonb_each(unlisted -> {schema}.subject_hash(tenants.tenant, '*', w.subject)::text) by_type
+    where {schema}.hears_tenant(w, tenants.tenant) and {schema}.hears_type(w, by_type.key)
   loop
     since := {schema}.counts_since(w);
     own_seq := (select j.event_seq from {schema}.job j where j.id = w.job_id);
@@ -202,8 +263,9 @@ begin
       seq := stream #>> array[place::text, '1'];
       exit when (occurred_at, seq) >= (event.occurred_at, event.seq);
 
-      older := case when occurred_at >= since
-        then {schema}.unused_event(w, own_seq, seq, occurred_at) end;
+      older := case
+        when occurred_at >= since then {schema}.unused_event(w, own_seq, seq, occurred_at)
+      end;
       if older.seq is not null then
         event := older;
         exit;
@@ -219,7 +281,8 @@ begin
 end
 $$;
 
--- Searches the events whose fan-out has failed, which are not listed.
+-- Returns the first event that can end the wait `w` among up to 10,000 whose fan-out has failed, or
+-- null. Such events are not listed.
 create or replace function {schema}.search_failed_fanouts(w {schema}.job_step)
   returns {schema}.event language plpgsql stable as $$
 declare
@@ -229,10 +292,13 @@ declare
   e {schema}.event;
 begin
   for candidate in
-    select f.seq, f.occurred_at from {schema}.fanout_failure f
-    where {schema}.hears_tenant(w, f.tenant) and f.occurred_at >= since
+    select f.seq, f.occurred_at
+    from {schema}.fanout_failure f
+    where {schema}.hears_tenant(w, f.tenant)
+      and f.occurred_at >= since
       and (f.type is null or {schema}.hears_type(w, f.type))
-    order by f.seq limit 10000
+    order by f.seq
+    limit 10000
   loop
     e := {schema}.unused_event(w, own_seq, candidate.seq, candidate.occurred_at);
     exit when e.seq is not null;
@@ -242,26 +308,29 @@ begin
 end
 $$;
 
--- Stores the position of an open wait. It only saves work, so a locked or changed wait is skipped.
+-- Stores the position of the open wait `w`. That only saves later work, so nothing is stored if the
+-- wait's row is locked or has changed.
 create or replace function {schema}.keep_search_position(w {schema}.job_step) returns void
   language plpgsql as $$
 begin
-  -- The search has passed over unlisted events only.
+  -- There is no position if the search has passed over unlisted events only.
   if w.search_seq is null then
     return;
   end if;
 
-  update {schema}.job_step u
-    set event_occurred_at = w.event_occurred_at, search_seq = w.search_seq,
+  update {schema}.job_step stored
+    set event_occurred_at = w.event_occurred_at,
+      search_seq = w.search_seq,
       listed_up_to = w.listed_up_to
-    where u.ctid = (
-      select s.ctid from {schema}.job_step s
+    where stored.ctid = (
+      select s.ctid
+      from {schema}.job_step s
       where s.job_id = w.job_id and s.name = w.name and {schema}.is_same_wait(s, w)
       for no key update skip locked);
 end
 $$;
 
--- Returns whether a wait is still open, and as it was when `earlier` was read.
+-- Returns whether the wait `w` is still open, and has not changed since it was read as `earlier`.
 create or replace function {schema}.is_same_wait(w {schema}.job_step, earlier {schema}.job_step)
   returns boolean language sql immutable as $$
   select w.finished_at is null

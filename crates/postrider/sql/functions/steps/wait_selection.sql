@@ -1,23 +1,32 @@
--- Which events a wait hears.
+-- Decides which events a wait *hears*, which means that their tenant and type fit it.
 --
--- Events are listed by a hash of tenant, type and subject; those with one hash are a *stream*. A
--- wait without a `selection` reads one stream, and is found by its hash. Any other wait reads a
--- stream for each type and tenant that it hears, and is found by a hash with `*` for what varies.
+-- Most waits hear one type in their job's tenant. Any other wait has a `selection`, an object with:
+--
+--   types           an object from each type to null, and from each glob to its regular expression
+--   filter          optional: a JSON path that the event must match
+--   without_tenant  optional: the wait also hears events that have no tenant
+--
+-- Events are listed by a hash of their tenant, type and subject. Here, the events with one such
+-- hash are called a *stream*. A wait reads one stream for each tenant and type that it hears.
 
+-- Returns the hash of the stream with this tenant, type and subject.
 create or replace function {schema}.subject_hash(tenant text, type text, subject text)
   returns bigint language sql immutable as $$
   select hashtextextended(subject, hashtextextended(type, hashtextextended(tenant, 0)))
 $$;
 
--- Returns the hash by which events find a wait.
+-- Returns the hash by which new events find the wait `w`. Without a selection it is that of the
+-- wait's only stream. With one, it has `*` for the type, and for the tenant if that varies too.
 create or replace function {schema}.wait_hash(w {schema}.job_step) returns bigint
   language sql immutable as $$
   select {schema}.subject_hash(
     case when w.selection ? 'without_tenant' then '*' else w.tenant end,
-    case when w.selection is not null then '*' else w.type end, w.subject)
+    case when w.selection is not null then '*' else w.type end,
+    w.subject)
 $$;
 
--- Returns the types and globs that a wait names. Only a glob has a `pattern`.
+-- Returns the types and globs that the wait `w` names. Only a glob has a `pattern`, which is its
+-- regular expression.
 create or replace function {schema}.named_types(w {schema}.job_step)
   returns table (type text, pattern text) language sql stable as $$
   select w.type::text collate "default", null
@@ -26,25 +35,29 @@ create or replace function {schema}.named_types(w {schema}.job_step)
   select t.key, t.value from jsonb_each_text(w.selection -> 'types') t
 $$;
 
+-- Returns whether the wait `w` hears events of this type.
 create or replace function {schema}.hears_type(w {schema}.job_step, type text) returns boolean
   language plpgsql stable as $$
 begin
   if w.selection is null then
     return w.type = type;
   end if;
+
   return exists (
-    select from {schema}.named_types(w) t
+    select
+    from {schema}.named_types(w) t
     where hears_type.type = t.type or hears_type.type ~ t.pattern);
 end
 $$;
 
+-- Returns whether the wait `w` hears events of this tenant.
 create or replace function {schema}.hears_tenant(w {schema}.job_step, tenant text) returns boolean
   language sql immutable as $$
-  select tenant = w.tenant or tenant = '' and (w.selection ? 'without_tenant') is true
+  select tenant = w.tenant or (tenant = '' and (w.selection ? 'without_tenant') is true)
 $$;
 
--- Returns the hashes of the streams that a wait reads. A glob stands for the types that are
--- declared now, which include that of every event that was fanned out.
+-- Returns the hashes of the streams that the wait `w` reads. A glob stands for the matching types
+-- that are declared now. Those include the type of every event that was fanned out.
 create or replace function {schema}.wait_streams(w {schema}.job_step) returns bigint[]
   language plpgsql stable as $$
 begin
@@ -53,22 +66,24 @@ begin
   end if;
 
   return array(
-    select distinct {schema}.subject_hash(n.tenant, heard.type, w.subject)
-    from {schema}.named_types(w) t
+    select distinct {schema}.subject_hash(tenants.tenant, heard.type, w.subject)
+    from {schema}.named_types(w) named
     cross join lateral (
-      select t.type where t.pattern is null
+      select named.type where named.pattern is null
       union all
-      select d.type::text collate "default" from {schema}.event_type d
-      where t.pattern is not null and d.type ~ t.pattern) heard(type)
-    cross join (values (w.tenant), ('')) n(tenant)
-    where {schema}.hears_tenant(w, n.tenant));
+      select declared.type::text collate "default"
+      from {schema}.event_type declared
+      where named.pattern is not null and declared.type ~ named.pattern) heard(type)
+    cross join (values (w.tenant), ('')) tenants(tenant)
+    where {schema}.hears_tenant(w, tenants.tenant));
 end
 $$;
 
--- Rejects a type or glob of which no event can come.
+-- Rejects the type or glob `wanted` if no event can have it. `pattern` is null unless it is a glob.
 create or replace function {schema}.check_awaited_type(wanted text, pattern text) returns void
   language plpgsql as $$
 declare
+  -- The types of incoming webhooks start with `incoming.SOURCE.`.
   source_name text := substring(wanted from '^incoming[.]([A-Za-z0-9_-]+|[*]+)[.]');
 begin
   if exists (select from {schema}.event_type t where t.type = wanted) then
@@ -79,15 +94,18 @@ begin
     end if;
   end if;
 
-  -- The type of an incoming webhook is declared only with its first event.
-  if exists (select from {schema}.source s
-      where s.name = source_name or source_name like '*%'
-        or wanted = 'incoming.**') then
+  -- No declared type fits. But that of an incoming webhook is declared only with its first event.
+  if {names_incoming_source(type => wanted, source_name => source_name)} then
     return;
-  -- Without any source, `incoming` may be a prefix of the application's own.
+
+  -- Undeclared types are allowed, unless they name a missing source. Without any source, `incoming`
+  -- may be a prefix of the application's own.
   elsif (select s.undeclared_types from {schema}.setting s)
-      and (source_name is null or not exists (select from {schema}.source)) then
+    and (source_name is null or not {has_incoming_sources})
+  then
     perform {schema}.check_undeclared(wanted, null) where pattern is null;
+
+  -- The other branches only choose the error.
   elsif source_name not like '*%' then
     perform {schema}.refuse('PR001', 'type',
       format('type: %s names the source %s, which does not exist', wanted, source_name),
@@ -101,21 +119,24 @@ begin
 end
 $$;
 
--- Rejects a wait that no event could end.
+-- Rejects a wait that no event could end, because of its types or an invalid filter.
 create or replace function {schema}.check_selection(w {schema}.job_step) returns void
   language plpgsql as $$
 declare
   problem text;
 begin
   perform {schema}.check_awaited_type(t.type, t.pattern) from {schema}.named_types(w) t;
+
   if w.selection ? 'filter' then
     begin
       problem := {schema}.filter_verdict((w.selection ->> 'filter')::jsonpath, null);
     exception when syntax_error or data_exception or feature_not_supported then
       problem := sqlerrm;
     end;
+
     perform {schema}.refuse('PR002', 'filter', 'filter: ' || problem,
-      'A filter is a JSON path, such as $.data.amount > 100.') where problem is not null;
+        'A filter is a JSON path, such as $.data.amount > 100.')
+      where problem is not null;
   end if;
 end
 $$;

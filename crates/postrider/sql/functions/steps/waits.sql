@@ -1,26 +1,35 @@
--- Sleeps, and waits for events, conditions and children. A suspended job is snoozed until the
--- first deadline of its open waits, and `wake_waits` makes it due earlier for any of them.
+-- Sleeps, and waits for events, conditions and children: how they begin, and how they end.
 --
--- A fan-out only notes its events in `wait_feed`, and a new wait only leaves a `wait_call`. They
--- cannot see each other, but `wake_waits` runs alone and comes after both: whichever it handles
--- second, it sees the first. It keeps a call until the job is pending, so a snooze never overwrites
--- a wake-up.
+-- A job with open waits is *suspended*: it is snoozed until the first of their deadlines. Engines
+-- call `wake_waits` in a loop, and each such *round* makes the jobs due whose waits have ended
+-- earlier. It checks only the waits that have a *wake-up*, which is a row of `wait_call`.
 --
--- A wait for a condition commits before the handler checks it. A change that the check did not see
--- therefore commits later, and so its event is listed by a round that sees the wait, and above the
--- wait's `listed_up_to`. That commit must wait for the disk: a handler can outlive a crash of the
--- server, and would then snooze its job without an open wait.
+-- No wait misses its event. A fan-out only notes its events in `wait_feed`, and a new wait only
+-- inserts a wake-up. Their transactions may not see each other. But only one round runs at a time,
+-- and whichever of the two it handles second, it sees the first. A wake-up is kept until its job is
+-- pending, so the job's snooze cannot overwrite the earlier due time.
+--
+-- No condition misses a change. Its wait commits before the handler checks the condition, so a
+-- change that the check did not see commits later. The round that lists the change's event
+-- therefore sees the wait, and lists the event above the wait's `listed_up_to`. The wait's commit
+-- must reach the disk: a handler can outlive a crash of the server, and would then snooze its job
+-- without an open wait.
 --
 -- The functions between an event and its handler force generic plans. Each connection would
 -- otherwise plan their statements six times, and again after each analysis, which takes twice as
--- long as to run them. `wake_waits` does not, because one subject may have most of the waits.
+-- long as to run them. `wake_waits` itself does not, because one subject may have most of the
+-- waits.
 
+-- Release 0.1.1 had these signatures.
 drop function if exists {schema}.judge_wait({schema}.job_step, timestamptz),
-  {schema}.answer_call({schema}.job_step, timestamptz, timestamptz),
-  {schema}.answer_call({schema}.job_step, {schema}.wait_call, timestamptz);
+  {schema}.answer_call({schema}.job_step, timestamptz, timestamptz);
 
--- Does all of `judge_wait` but the timeout of a wait for an event, for which the `verdict` is
--- `expired`. `unlisted` is passed to `search_overtaken`.
+-- Releases 0.2.0 and 0.3.0 had this signature.
+drop function if exists {schema}.answer_call({schema}.job_step, {schema}.wait_call, timestamptz);
+
+-- The first half of `judge_wait`, with the same results. It leaves one case undecided: a wait for
+-- an event that has found none by its deadline gets the `verdict` `expired`. `unlisted` is passed
+-- to `search_overtaken`.
 create or replace function {schema}.search_wait(
   inout w {schema}.job_step, at timestamptz, passed_max integer, unlisted jsonb,
   out verdict text, out event {schema}.event, out passed integer) language plpgsql stable as $$
@@ -31,9 +40,12 @@ declare
 begin
   passed := 0;
   verdict := case when w.due_at <= at then 'over' else 'waiting' end;
+
+  -- A sleep depends only on the time.
   if w.type is null then
     return;
-  -- The events and children of a moving tenant may be held, or in the other database.
+  -- The events and children of a moving tenant may be held by the move, or be in the other
+  -- database.
   elsif {schema}.tenant_is_moving(w.tenant) then
     verdict := 'unknown';
     return;
@@ -43,12 +55,16 @@ begin
   end if;
 
   listed := {schema}.listed_streams(w);
+
+  -- A condition must be checked again if its listed events have changed since the last check.
   if w.kind = 'condition' then
     verdict := case when listed.last_id = w.listed_up_to then verdict else 'over' end;
     return;
+  -- The past events of one of the wait's types are still being listed.
   elsif exists (
-      select from {schema}.named_types(w) n
-      where (select t.unread_seq is not null from {schema}.awaited_type t where t.type = n.type))
+    select
+    from {schema}.named_types(w) n
+    where (select t.unread_seq is not null from {schema}.awaited_type t where t.type = n.type))
   then
     verdict := 'unknown';
     return;
@@ -66,6 +82,7 @@ begin
   if passed = passed_max then
     verdict := 'searching';
   elsif event.seq is not null then
+    -- An older event that is not listed yet would come first.
     overtaken := {schema}.search_overtaken(w, event, unlisted, passed_max);
     event := overtaken.event;
     passed := passed + overtaken.passed;
@@ -76,10 +93,16 @@ begin
 end
 $$;
 
--- Decides a sleep or wait in one snapshot, and returns it with the position of its search. The
--- `verdict` is `over`, with the event if there is one; `waiting`; `searching` after `passed_max`
--- events that do not count; or `unknown` while events that could count are not listed yet. For a
--- condition, `over` means that the handler must check again.
+-- Decides, in one snapshot, whether the sleep or wait `w` is over at the time `at`. The `verdict`
+-- is:
+--
+--   'over'       it has ended, with the `event` if there is one. For a condition, the handler must
+--                check again.
+--   'waiting'    it goes on
+--   'searching'  the search has stopped after `passed_max` events that do not count
+--   'unknown'    events that could count are not listed yet
+--
+-- Also returns `w` with the new position of its search, and how many events that has `passed` over.
 create or replace function {schema}.judge_wait(
   inout w {schema}.job_step, at timestamptz, passed_max integer,
   out verdict text, out event {schema}.event, out passed integer) language plpgsql stable as $$
@@ -90,10 +113,13 @@ begin
   verdict := search.verdict;
   event := search.event;
   passed := search.passed;
+
   if verdict <> 'expired' then
     return;
   end if;
 
+  -- The deadline has passed without a listed event. Before the wait times out, the events that are
+  -- not listed get their chance: those whose fan-out has failed, and those still on their way.
   verdict := 'over';
   event := {schema}.search_failed_fanouts(w);
   if event.seq is null and {schema}.has_unlisted_events(w.due_at) then
@@ -105,8 +131,9 @@ begin
 end
 $$;
 
--- Finishes the wait of a locked job, as `judge_wait` returned it, and returns its result. The event
--- is copied, because the job may outlive it.
+-- Finishes the wait `w` of a locked job, as `judge_wait` returned it, with the event `e` or null.
+-- Returns the wait's result, which is JSON null for a sleep or a timeout. The result contains a
+-- copy of the event, because the job may outlive it.
 create or replace function {schema}.finish_wait(w {schema}.job_step, e {schema}.event) returns jsonb
   language plpgsql as $$
 declare
@@ -119,23 +146,31 @@ begin
   end if;
 
   update {schema}.job_step s
-    set finished_at = clock_timestamp(), event_seq = e.seq, output = result,
-      bytes = coalesce(octet_length(result::text), 0), failures = (result -> 'failed')::integer,
-      event_occurred_at = e.occurred_at, listed_up_to = w.listed_up_to, lease_token = w.lease_token
+    set finished_at = clock_timestamp(),
+      event_seq = e.seq,
+      output = result,
+      bytes = coalesce(octet_length(result::text), 0),
+      failures = (result -> 'failed')::integer,
+      event_occurred_at = e.occurred_at,
+      listed_up_to = w.listed_up_to,
+      lease_token = w.lease_token
     where s.job_id = w.job_id and s.name = w.name and s.finished_at is null;
+
   return coalesce(result, 'null');
 end
 $$;
 
--- Stores a new wait of a running job, or updates an open one, which a deployment may have changed.
--- Its deadline stays. Returns the stored row.
+-- Stores `w` as a wait of a running job, and returns the stored row. If the wait is already open,
+-- it keeps its deadline but is otherwise updated, because a deployment may have changed it.
 create or replace function {schema}.store_wait(w {schema}.job_step, at timestamptz)
   returns {schema}.job_step language plpgsql as $$
 declare
   totals record;
   stored {schema}.job_step;
 begin
-  select * into stored from {schema}.job_step s
+  select *
+    into stored
+    from {schema}.job_step s
     where s.job_id = w.job_id and s.name = w.name and s.name <> '';
   if not found then
     totals := {schema}.admit_step(w.job_id, w.name, 0);
@@ -143,7 +178,7 @@ begin
     perform {schema}.refuse_finished(w.name);
   end if;
 
-  -- An open wait goes on even if its source is gone.
+  -- Only new types are checked, so an open wait goes on even if its source has been deleted.
   if (stored.type, stored.selection) is distinct from (w.type, w.selection) then
     perform {schema}.check_selection(w);
   end if;
@@ -151,18 +186,21 @@ begin
   w.subject_hash := {schema}.wait_hash(w);
   w.started_at := coalesce(stored.started_at, clock_timestamp());
   if w.kind = 'condition' then
+    -- The handler checks the condition next, which covers all events that are listed by now.
     w.listed_up_to := ({schema}.listed_streams(w)).last_id;
-    -- The time of the last check, by which the doctor recognizes a lost wake-up.
+    -- The time of that check, by which the doctor recognizes a lost wake-up.
     w.since := clock_timestamp();
   elsif stored.name is not null and {schema}.is_same_wait(stored, w) then
     return stored;
   end if;
 
   if stored.name is null then
-    insert into {schema}.job_step as s
-        (job_id, name, tenant, started_at, due_at, check_at, kind, type, selection, subject, since,
-          subject_hash, listed_up_to, lease_token, ordinal, bytes_before, digests)
-      values (w.job_id, w.name, w.tenant, w.started_at, w.due_at, {schema}.next_step_check(at),
+    insert into {schema}.job_step as s (
+        job_id, name, tenant, started_at, due_at, check_at,
+        kind, type, selection, subject, since, subject_hash, listed_up_to,
+        lease_token, ordinal, bytes_before, digests)
+      values (
+        w.job_id, w.name, w.tenant, w.started_at, w.due_at, {schema}.next_step_check(at),
         w.kind, w.type, w.selection, w.subject, w.since, w.subject_hash, w.listed_up_to,
         w.lease_token, totals.ordinal, totals.bytes_before, w.digests)
       on conflict on constraint a_step_is_stored_once do nothing
@@ -172,26 +210,37 @@ begin
     end if;
   end if;
 
+  -- The step has an unfinished row: an open wait, or a failure, which has no deadline to keep.
   update {schema}.job_step s
-    set kind = w.kind, type = w.type, selection = w.selection, subject = w.subject,
-      since = w.since, subject_hash = w.subject_hash, listed_up_to = w.listed_up_to,
-      search_seq = null, output = null, failures = null, digests = w.digests,
+    set kind = w.kind,
+      type = w.type,
+      selection = w.selection,
+      subject = w.subject,
+      since = w.since,
+      subject_hash = w.subject_hash,
+      listed_up_to = w.listed_up_to,
+      search_seq = null,
+      output = null,
+      failures = null,
+      digests = w.digests,
       due_at = case when s.kind = 'failure' then w.due_at else s.due_at end
     where s.job_id = w.job_id and s.name = w.name and s.finished_at is null
     returning s.* into stored;
   if not found then
     perform {schema}.refuse_finished(w.name);
   end if;
+
   return stored;
 end
 $$;
 
--- Returns the `result` of a running job's wait if it is over, and otherwise the `delay` for which
--- to snooze the job.
+-- Finishes the wait `w` of a running job if it is over, and returns its `result`. Otherwise it
+-- returns the `delay` for which to snooze the job.
 create or replace function {schema}.continue_wait(
   w {schema}.job_step, token bigint, at timestamptz, out result jsonb, out delay interval)
   language plpgsql as $$
 declare
+  -- The search passes over at most 2,000 events that do not count.
   judged record := {schema}.judge_wait(w, at, 2000);
 begin
   w := judged.w;
@@ -203,14 +252,18 @@ begin
     perform {schema}.keep_search_position(w);
   end if;
 
+  -- A wait that is undecided after its deadline is ended by its wake-up. The hour is a fallback.
   delay := case when w.due_at > at then w.due_at - at else interval '1 hour' end;
+
+  -- The wake-up covers an event that this transaction has not seen. A sleep needs none.
   insert into {schema}.wait_call (subject_hash, first_job_id, last_job_id)
     select w.subject_hash, w.job_id, w.job_id where w.type is not null;
 end
 $$;
 
--- Begins or continues a wait, or a sleep if `type` is null, and returns what `continue_wait` does.
--- For a condition, which the handler checks next, it returns the time until the deadline.
+-- Begins or continues a wait, or a sleep if `type` is null. Returns a `result` or a `delay`, as
+-- `continue_wait` does. For a condition, which the handler checks next, it always returns the delay
+-- until the deadline.
 create or replace function {schema}.open_wait(
   job_id bigint, token bigint, name text, duration interval, type text, subject text,
   since timestamptz, shift interval, selection jsonb, is_condition boolean,
@@ -220,39 +273,44 @@ create or replace function {schema}.open_wait(
   set jit = off set plan_cache_mode = force_generic_plan as $$
 declare
   at timestamptz := clock_timestamp() + shift;
-  w {schema}.job_step;
+  step {schema}.job_step;
 begin
-  w.tenant := {schema}.hold_job(job_id, token);
+  step.tenant := {schema}.hold_job(job_id, token);
   perform {schema}.check_span('duration', duration, null);
   perform {schema}.check_text('subject', subject, 1024, null) where type is not null;
 
-  w.job_id := job_id;
-  w.lease_token := token;
-  w.name := name;
-  w.due_at := at + duration;
-  w.kind := case when is_condition then 'condition' end;
-  w.type := type;
-  w.selection := selection;
-  w.subject := subject;
-  w.since := since;
-  w := {schema}.store_wait(w, at);
-  perform {schema}.await_types(w, greatest(w.due_at, at));
+  step.job_id := job_id;
+  step.lease_token := token;
+  step.name := name;
+  step.due_at := at + duration;
+  step.kind := case when is_condition then 'condition' end;
+  step.type := type;
+  step.selection := selection;
+  step.subject := subject;
+  step.since := since;
+
+  step := {schema}.store_wait(step, at);
+  perform {schema}.await_types(step, greatest(step.due_at, at));
 
   if is_condition then
-    delay := greatest(w.due_at - at, '0');
+    delay := greatest(step.due_at - at, '0');
   else
-    select c.result, c.delay into result, delay from {schema}.continue_wait(w, token, at) c;
+    select c.result, c.delay into result, delay from {schema}.continue_wait(step, token, at) c;
   end if;
 end
 $$;
 
--- Makes a job due if its wait is over. Leaves another call if it is too early to say. `cost` is the
--- work that this took, where 1 is that of a usual wait. `unlisted` is from `read_overtaken`.
+-- Handles the wake-up `c` for one wait `w`: makes its job due if the wait is over, and inserts a
+-- later wake-up if that cannot be decided or done yet. `unlisted` is the result of
+-- `read_overtaken`.
+--
+-- Returns whether the job `is_woken`, and the `cost` of this work, where 1 is that of a usual wait.
 create or replace function {schema}.answer_call(
   w {schema}.job_step, c {schema}.wait_call, at timestamptz, unlisted jsonb,
   out is_woken boolean, out cost integer)
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
+  -- The search passes over at most 2,000 events that do not count.
   judged record := {schema}.search_wait(w, at, 2000, unlisted);
   woken record;
   result jsonb;
@@ -263,7 +321,9 @@ begin
   end if;
 
   is_woken := false;
+  -- Passing over four events costs about as much as a usual wait.
   cost := 1 + judged.passed / 4;
+
   if judged.passed > 0 then
     perform {schema}.keep_search_position(judged.w);
   end if;
@@ -271,28 +331,42 @@ begin
     return;
   end if;
 
-  select j.subscription_id, j.lane_id into woken from {schema}.job j
+  select j.subscription_id, j.lane_id
+    into woken
+    from {schema}.job j
     where j.id = w.job_id and j.state = 'pending' and judged.verdict = 'over'
-      for no key update skip locked;
-  -- The job may have run since its wait was read, and another of its waits may have got the event.
-  if not found or {schema}.has_had_event(w.job_id, (judged.event).seq) or not exists (
-      select from {schema}.job_step s
-      where s.job_id = w.job_id and s.name = w.name and {schema}.is_same_wait(s, w)) then
+    for no key update skip locked;
+
+  -- The wait is undecided, or its job is running or locked.
+  if not found
+    -- Another wait of the job has got the event meanwhile.
+    or {schema}.has_had_event(w.job_id, (judged.event).seq)
+    -- The job has run since the wait was read, and has changed it.
+    or not exists (
+      select
+      from {schema}.job_step s
+      where s.job_id = w.job_id and s.name = w.name and {schema}.is_same_wait(s, w))
+  then
+    -- The next wake-up is delayed by a quarter of this one's age, up to five seconds. An unfinished
+    -- search continues at once.
     c.created_at := case when judged.verdict = 'searching' then now() else c.created_at end;
     insert into {schema}.wait_call (created_at, due_at, subject_hash, first_job_id, last_job_id)
-      select c.created_at, now() + least((now() - c.created_at) / 4, '5 seconds'), w.subject_hash,
-        w.job_id, w.job_id
+      select c.created_at, now() + least((now() - c.created_at) / 4, '5 seconds'),
+        w.subject_hash, w.job_id, w.job_id
       where exists (select from {schema}.job j where j.id = w.job_id);
     return;
   end if;
 
   if w.kind = 'condition' then
-    -- No further event concerns it until the handler opens it again.
-    update {schema}.job_step s set subject_hash = null
+    -- Without its hash, no further event wakes the condition until the handler opens it again.
+    update {schema}.job_step s
+      set subject_hash = null
       where s.job_id = w.job_id and s.name = w.name;
   else
-    -- Copying the largest event takes a second, and many children take a while to count.
     result := {schema}.finish_wait(judged.w, judged.event);
+
+    -- Copying the largest event takes a second, and many children take a while to count. So each
+    -- 32 KiB and each 200 children cost as much as a usual wait.
     cost := cost + pg_column_size(result) / 32768 + coalesce((result -> 'total')::integer, 0) / 200;
   end if;
 
@@ -304,26 +378,33 @@ begin
 end
 $$;
 
--- Runs one bounded round. `next` says when another is needed: `now`, `soon`, after some `activity`,
--- or null while no type is awaited and no wait is called.
+-- Runs one bounded round: lists new events, and then handles the wake-ups that are due. Returns how
+-- many jobs it has `woken`, and when the `next` round is needed:
+--
+--   'now'       this round has left work undone
+--   'soon'      there are wake-ups for later
+--   'activity'  after the next fan-out or wait
+--   null        never, as long as no type is awaited and there is no wake-up
 create or replace function {schema}.wake_waits(shift interval, out woken integer, out next text)
   language plpgsql security definer set search_path = pg_catalog, pg_temp set timezone = 'UTC'
   set enable_seqscan = off set jit = off as $$
 declare
-  c {schema}.wait_call;
-  w {schema}.job_step;
+  wake_up {schema}.wait_call;
+  step {schema}.job_step;
+  -- In the unit of the `cost` of `answer_call`.
   budget integer := 500;
   unlisted jsonb;
   answered record;
   has_unread boolean;
   has_more boolean := false;
-  last_job bigint;
-  handled bigint[];
+  previous_job_id bigint;
+  handled_ids bigint[];
 begin
   woken := 0;
+
   select bool_or(t.unread_seq is not null) into has_unread from {schema}.awaited_type t;
   if has_unread is null then
-    -- No type is awaited, but a wait for children needs none.
+    -- No type is awaited. A wait for children needs none, so there may still be wake-ups.
     if not exists (select from {schema}.next_wait_calls(1, 'infinity')) then
       return;
     end if;
@@ -338,37 +419,48 @@ begin
     has_more := {schema}.list_past_events();
   end if;
   has_more := {schema}.list_fanned_events() or has_more;
-  for c in select * from {schema}.next_wait_calls(500, now()) loop
-    delete from {schema}.wait_call d where d.due_at = c.due_at and d.id = c.id;
-    handled := handled || c.id;
-    last_job := null;
 
-    for w in select * from {schema}.job_step s
-      where s.subject_hash = c.subject_hash and s.finished_at is null
-        and s.job_id between c.first_job_id and c.last_job_id order by s.job_id limit 1501
+  for wake_up in select * from {schema}.next_wait_calls(500, now()) loop
+    delete from {schema}.wait_call d where d.due_at = wake_up.due_at and d.id = wake_up.id;
+    handled_ids := handled_ids || wake_up.id;
+    previous_job_id := null;
+
+    -- The limit covers the budget of 500, the up to 1,000 waits of the last job, and the first wait
+    -- that is left over.
+    for step in
+      select *
+      from {schema}.job_step s
+      where s.subject_hash = wake_up.subject_hash
+        and s.finished_at is null
+        and s.job_id between wake_up.first_job_id and wake_up.last_job_id
+      order by s.job_id
+      limit 1501
     loop
-      if budget <= 0 and w.job_id > last_job then
+      -- Once the budget is spent, the remaining jobs get a wake-up of their own.
+      if budget <= 0 and step.job_id > previous_job_id then
         insert into {schema}.wait_call (subject_hash, first_job_id, last_job_id)
-          values (c.subject_hash, w.job_id, c.last_job_id);
+          values (wake_up.subject_hash, step.job_id, wake_up.last_job_id);
         exit;
       end if;
 
       -- One read serves the whole round, because it may pass over many deleted rows of `owed`.
-      if unlisted is null and w.kind is null then
+      if unlisted is null and step.kind is null then
         unlisted := {schema}.read_overtaken();
       end if;
 
-      answered := {schema}.answer_call(w, c, clock_timestamp() + shift, unlisted);
+      answered := {schema}.answer_call(step, wake_up, clock_timestamp() + shift, unlisted);
       woken := woken + answered.is_woken::integer;
       budget := budget - answered.cost;
-      last_job := w.job_id;
+      previous_job_id := step.job_id;
     end loop;
 
-    budget := budget - (last_job is null)::integer;
+    -- A wake-up without any wait costs 1.
+    budget := budget - (previous_job_id is null)::integer;
     exit when budget <= 0;
   end loop;
 
-  perform {schema}.note_handled('wait_call', handled);
+  perform {schema}.note_handled('wait_call', handled_ids);
+
   if has_more or budget <= 0 then
     next := 'now';
   elsif exists (select from {schema}.next_wait_calls(1, 'infinity')) then

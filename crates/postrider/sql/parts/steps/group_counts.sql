@@ -1,5 +1,4 @@
--- Counts the members of a group as `count_group` does, up to a limit. The stored counts hold only
--- if all members completed, because any other can be retried.
+-- Counts the members of a group as `count_group` does, but reads only a limited number of them.
 --
 -- Takes:
 --   {job_group}    a row of `job_group`
@@ -10,17 +9,20 @@
 -- `unfinished_ids`, `discarded_ids` and `cancelled_ids`.
 --
 -- Indexes: a_job_joins_a_group_once, and job_pkey once per member.
-(select coalesce(stored.total, c.total) as total,
-   coalesce(stored.total, c.completed) as completed,
-   c.discarded, c.cancelled,
-   c.total = {members_max}
+(select coalesce(stored.total, tally.total) as total,
+   coalesce(stored.total, tally.completed) as completed,
+   tally.discarded,
+   tally.cancelled,
+   tally.total = {members_max}
      and exists (
        select from {schema}.group_member m
-       where m.group_id = {job_group}.id and m.job_id > c.last_id) as is_partial,
-   coalesce(c.unfinished_ids[1 : {named_max}], '{}') as unfinished_ids,
-   coalesce(c.discarded_ids[1 : {named_max}], '{}') as discarded_ids,
-   coalesce(c.cancelled_ids[1 : {named_max}], '{}') as cancelled_ids
+       where m.group_id = {job_group}.id and m.job_id > tally.last_id) as is_partial,
+   coalesce(tally.unfinished_ids[1 : {named_max}], '{}') as unfinished_ids,
+   coalesce(tally.discarded_ids[1 : {named_max}], '{}') as discarded_ids,
+   coalesce(tally.cancelled_ids[1 : {named_max}], '{}') as cancelled_ids
  from (
+   -- The stored counts serve only if all members completed, because any other can be retried. No
+   -- member is read then.
    select case
      when {job_group}.counts -> 'completed' = {job_group}.counts -> 'total'
        then ({job_group}.counts ->> 'total')::bigint
@@ -34,6 +36,7 @@
      array_agg(m.job_id) filter (where m.state = 'discarded') as discarded_ids,
      array_agg(m.job_id) filter (where m.state = 'cancelled') as cancelled_ids
    from (
+     -- Each member's state, which is null if it has completed.
      select m.job_id,
        coalesce(
          (select j.state from {schema}.job j where j.id = m.job_id),
@@ -44,4 +47,5 @@
          end) as state
      from {schema}.group_member m
      where m.group_id = {job_group}.id and stored.total is null
-     order by m.job_id limit {members_max}) m) c)
+     order by m.job_id
+     limit {members_max}) m) tally)

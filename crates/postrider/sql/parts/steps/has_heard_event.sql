@@ -1,5 +1,5 @@
--- Decides whether a step's `output` is the copy of an event. After a move, its `event_seq` may be
--- null all the same.
+-- Decides whether a step is a wait that an event has ended, so that its `output` is a copy of that
+-- event. `event_seq` cannot tell, because it may be null after a tenant's move.
 --
 -- Takes:
 --   {step}  a row of `job_step`

@@ -6,9 +6,14 @@
 --
 -- Gives a condition.
 coalesce((
-  select link.parent_id is null or link.is_handled or case (
+  -- The parent's step is gone, or its handler has gone on after the failure.
+  select link.parent_id is null
+    or link.is_handled
+    or case (
       select ended.state from {schema}.job_discarded ended where ended.id = link.parent_id limit 1)
-    when 'discarded' then false
-    when 'cancelled' then not link.is_detached
-    else link.finished_at is not null end
+      when 'discarded' then false
+      when 'cancelled' then not link.is_detached
+      -- The parent is unfinished or has completed. It has moved on if the step has its results.
+      else link.finished_at is not null
+    end
   from ({step_of_child(child => {job})}) link), false)

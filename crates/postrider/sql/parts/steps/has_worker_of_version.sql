@@ -1,8 +1,8 @@
--- Decides whether a live process handles a subscription with code of at least some version.
+-- Decides whether a live process handles a subscription with some workflow version or a higher one.
 --
 -- Takes:
---   {subscription}  its id
---   {version}       which no process has if it is null
+--   {subscription}  the subscription's id
+--   {version}       the workflow version; if it is null, the condition is false
 --
 -- Gives a condition.
 --

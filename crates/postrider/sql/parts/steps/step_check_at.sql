@@ -1,5 +1,9 @@
--- When a job that completes today will have left the history. The day's steps are spread over an
--- hour, so that each chunk of retention can start at a later time.
+-- The time at which retention first checks whether a step's job is gone. That is when a job that
+-- completes on the step's day will have left the history: an hour after the end of that day, plus
+-- the retention.
+--
+-- The last term spreads a day's steps over an hour, so that each chunk of retention can start its
+-- scan at a later time.
 --
 -- Takes:
 --   {at}       the time of a step

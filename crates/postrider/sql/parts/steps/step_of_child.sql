@@ -3,8 +3,8 @@
 -- Takes:
 --   {child}  the job's id
 --
--- Gives a query with no row for a job that is no child. Otherwise its row has the `parent_id` and
--- some columns of the step, which are null if that is gone, and of its group.
+-- Gives a query, which has no row unless the job is a child. Its row has the `parent_id`, and some
+-- columns of the step and of the children's group. Those of the step are null if it is gone.
 --
 -- Indexes: group_member_of_job, job_group_pkey and job_step_of_children, one probe each.
 select starter.job_id as parent_id, starter.finished_at, starter.is_handled, starter.selection,

@@ -35,9 +35,9 @@ page as (
 
 select g.id, g.tenant, g.name, g.type, g.created_at, g.closed_at, g.finished_at, g.cancelled_at,
   coalesce(g.type, '') in ('postrider.children', 'postrider.orphans') as is_of_children,
-  p.*, counted.*
+  parent.*, counted.*
 from page g
 cross join lateral
   {group_counts(job_group => g, members_max => :members_max, named_max => :named_max)} counted
-left join lateral {parent_of_group(job_group => g)} p on true
+left join lateral {parent_of_group(job_group => g)} parent on true
 order by g.id desc

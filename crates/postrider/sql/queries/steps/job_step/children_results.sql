@@ -3,8 +3,9 @@
 -- Parameters:
 --   :job_id       bigint
 --   :name         text       of the step
---   :first_place  integer    the index of the first
---   :places       integer[]  where it and the next ones were started, or null if that is the same
+--   :first_place  integer    the index of the page's first child
+--   :places       integer[]  for each child of the page, the index under which it was started; null
+--                            if the order has not changed
 --
 -- Index: group_member_in_order. Always one row.
 select concat('[', string_agg(r, ','), ']') as results

@@ -1,4 +1,5 @@
--- Holds a running job, and returns the time until its next check.
+-- Makes a running job a held job because it differs from its record, and returns the time until its
+-- next check.
 --
 -- Parameters:
 --   :job_id      bigint

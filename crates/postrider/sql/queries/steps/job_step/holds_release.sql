@@ -2,7 +2,7 @@
 --
 -- Parameters:
 --   :ids            bigint[]   the jobs, or null for all
---   :subscriptions  integer[]  theirs, or null for any
+--   :subscriptions  integer[]  only jobs of these, or null for any
 --   :allows         boolean    whether to accept their differences
 --   :after_id       bigint     the `last` of the previous chunk
 --

@@ -1,4 +1,5 @@
--- Notes that a job does not have the value that its handler returned after `complete`, if so.
+-- Tells whether the value that a handler returned after `complete` differs from its job's output,
+-- and notes that if so.
 --
 -- Parameters:
 --   :job_id    bigint

@@ -1,8 +1,9 @@
--- Counts, among a subscription's newest discarded jobs, those that a version or a lower one began.
+-- Counts those of a subscription's newest discarded jobs whose first workflow version is `:version`
+-- or lower.
 --
 -- Parameters:
 --   :subscription_id  integer
---   :version          integer
+--   :version          integer  a workflow version
 --   :jobs_max         bigint   how many jobs to read
 --
 -- Indexes: job_discarded_of_subscription; a_step_is_stored_once, a probe per job. Always one row.

@@ -3,7 +3,7 @@
 -- Parameters:
 --   :job_id    bigint
 --   :token     bigint   of the job's lease
---   :version   integer  of the handler
+--   :version   integer  the handler's workflow version
 --   :outline   jsonb
 --   :renamed   jsonb    pairs of a former and a new name, in order
 --   :dropped   text[]   the open waits to end

@@ -1,7 +1,7 @@
--- Finds the unfinished jobs with steps among the next 2,000 rows of `job`.
+-- Finds the jobs with steps among the next 2,000 rows of `job`, with their workflow versions.
 --
 -- Parameters:
---   :subscriptions  integer[]  theirs, or null for any
+--   :subscriptions  integer[]  only jobs of these, or null for any
 --   :after_id       bigint     the `last_id` of the previous chunk
 --
 -- Indexes: job_pkey, a range; a_step_is_stored_once, two probes per job.
@@ -21,9 +21,10 @@ described as materialized (
   where coalesce(c.subscription_id = any(:subscriptions), true)
 )
 
-select e.last_id, d.id, d.subscription_id, d.versions,
+-- The left join returns `last_id` even if no job of the chunk has steps.
+select chunk_end.last_id, d.id, d.subscription_id, d.versions,
   (select s.hold is not null from {schema}.job_step s where s.job_id = d.id and s.name = '')
     is true as is_held
-from (select case when count(*) = 2000 then max(c.id) end as last_id from chunk c) e
+from (select case when count(*) = 2000 then max(c.id) end as last_id from chunk c) chunk_end
 left join described d on d.versions is not null
 order by d.id

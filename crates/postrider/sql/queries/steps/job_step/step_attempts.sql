@@ -8,11 +8,14 @@
 -- Indexes: job_attempt_of_job, job_pkey, a_step_is_stored_once.
 --
 -- No row: no attempt failed in a step.
-select step.name, coalesce(a.started_at, a.finished_at) as started_at,
+select step.name,
+  coalesce(a.started_at, a.finished_at) as started_at,
   coalesce(later.started_at, a.finished_at) as finished_at,
-  -- The run's error is not that of a step that it passed, if it then failed in another.
-  case when later.started_at is null or a.report -> 'steps' ->> -1 = step.name
-    then left(split_part(ltrim(a.error, E' \n'), E'\n', 1), 500)
+  -- The first line of the attempt's error. That is not this step's error if the handler went on
+  -- after the step, and then failed in another.
+  case
+    when later.started_at is null or a.report -> 'steps' ->> -1 = step.name
+      then left(split_part(ltrim(a.error, E' \n'), E'\n', 1), 500)
   end as error,
   a.is_latest and exists (select from {schema}.job j where j.id = :job_id) as is_retried
 from (
@@ -24,10 +27,15 @@ from (
     where a.job_id = :job_id and a.outcome not in ('released', 'lost')
     order by a.finished_at desc
     limit :rows_max) a) a
+-- An attempt's report lists the steps that failed in it.
 cross join jsonb_array_elements_text(a.report -> 'steps') step(name)
--- The step with which the handler went on, after it had caught a failure that is not stored.
-left join {schema}.job_step later on later.job_id = :job_id
-  and later.name = a.report -> 'passed_by' ->> step.name
-  and later.started_at < a.finished_at
-  and not exists (select from {schema}.job_step s where s.job_id = :job_id and s.name = step.name)
+-- If the handler caught a failure that is not stored as a step, `passed_by` names the step with
+-- which it went on. The start of that step dates the failure.
+left join {schema}.job_step later
+  on later.job_id = :job_id
+    and later.name = a.report -> 'passed_by' ->> step.name
+    and later.started_at < a.finished_at
+    and not exists (
+      select from {schema}.job_step s where s.job_id = :job_id and s.name = step.name)
+-- The third column is `finished_at`.
 order by 3, step.name

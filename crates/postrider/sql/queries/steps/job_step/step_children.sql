@@ -1,4 +1,5 @@
--- The children of each of a job's steps.
+-- Lists a job's steps with children, each with its children counted by state. `started` is the
+-- number of children that the step has started.
 --
 -- Parameters:
 --   :job_id       bigint

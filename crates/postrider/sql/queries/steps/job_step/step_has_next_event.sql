@@ -1,5 +1,5 @@
--- Whether an event has a successor of its tenant, type and subject. One that no engine has listed
--- yet is found among the newest events.
+-- Tells whether a later event has the same tenant, type and subject as the event `:seq`. An event
+-- that no engine has listed yet is searched for among the newest 10,000.
 --
 -- Parameters:
 --   :seq         bigint
@@ -9,10 +9,16 @@
 --
 -- Indexes: the primary key of listed_event, and that of event, backwards. Always one row.
 select exists (
-    select from {schema}.listed_event x
-    where x.subject_hash = {schema}.subject_hash(:tenant, :event_type, :subject) and x.seq > :seq)
+    select
+    from {schema}.listed_event listed
+    where listed.subject_hash = {schema}.subject_hash(:tenant, :event_type, :subject)
+      and listed.seq > :seq)
   or exists (
-    select from (
-      select e.tenant, e.type, e.subject from {schema}.event e
-      where e.seq > :seq order by e.seq desc limit 10000) e
+    select
+    from (
+      select e.tenant, e.type, e.subject
+      from {schema}.event e
+      where e.seq > :seq
+      order by e.seq desc
+      limit 10000) e
     where e.tenant = :tenant and e.type = :event_type and e.subject = :subject) as has_next

@@ -1,13 +1,15 @@
--- The finished steps of a job in the order in which they finished, each with the text of its result
--- or with its error. Its open waits follow, in the order of their deadlines. The row without a name
--- is the job's record. Every row tells whether the job is cancelled.
+-- Loads what a run needs to know of the earlier runs of its job. First come the finished steps in
+-- the order in which they finished, each with the text of its result or with its error. Then come
+-- the open waits, in the order of their deadlines. The row without a name is the job's record.
+-- Every row tells whether the job is cancelled.
 --
--- A failed step with attempts left has a row only if this run must leave it to its backoff.
+-- A failed step with attempts left has a row only if it is still in its backoff, so that this run
+-- must not try it. `has_due_step` explains when an operator has ended that backoff.
 --
 -- Parameters:
 --   :job_id   bigint
 --   :token    bigint   of the job's lease
---   :version  integer  of the handler, or null to change nothing
+--   :version  integer  the handler's workflow version, or null to change nothing
 --
 -- Index: a_step_is_stored_once. At least one row. Raises PR005 when the lease was lost.
 select s.name::text collate "default" as name,
@@ -19,9 +21,12 @@ select s.name::text collate "default" as name,
   s.type is null as is_sleep,
   case when s.finished_at is null then null else {step_ended_at(step => s)} end as ended_at,
   clock_timestamp() as read_at,
-  case when s.kind = 'failure' and s.finished_at is null
-    then (extract(epoch from s.since - ({now})) * 1000000)::bigint end as backoff_us,
-  s.digests, s.highest_version, s.outline, s.differences, s.hold is not null as is_held,
+  case
+    when s.kind = 'failure' and s.finished_at is null
+      then (extract(epoch from s.since - ({now})) * 1000000)::bigint
+  end as backoff_us,
+  s.digests, s.highest_version, s.outline, s.differences,
+  s.hold is not null as is_held,
   is_cancelled
 from {schema}.notice_cancellation(:job_id, :token) is_cancelled
 cross join {schema}.load_steps(:job_id, :token, :version) s

@@ -1,7 +1,8 @@
--- Deletes a step and those that did not finish before it. The caller commits only if it has locked
--- the pending job. The job's errors may quote the deleted results, so its attempts get a note for
--- redaction. The same transaction retries the job. That reads {schema}.job_history, which is named
--- here so that `store/admission.rs` makes the transaction wait for a slot.
+-- Prepares a retry from a step: deletes that step, and all steps that did not finish before it.
+-- Returns their names. The caller commits only if it has locked the pending job.
+--
+-- The same transaction retries the job, which reads {schema}.job_history. That table is named in
+-- this comment so that `store/admission.rs` makes the transaction wait for a slot.
 --
 -- Parameters:
 --   :job_id  bigint
@@ -22,13 +23,13 @@ forgotten as (
     and s.name <> ''
     and s.name not in (select name from resumed)
     and coalesce(s.finished_at, 'infinity') >= (
-      select coalesce(f.finished_at, 'infinity')
-      from {schema}.job_step f
-      where f.job_id = :job_id and f.name = nullif(:name, ''))
+      select coalesce(first_step.finished_at, 'infinity')
+      from {schema}.job_step first_step
+      where first_step.job_id = :job_id and first_step.name = nullif(:name, ''))
   returning s.name, s.output <> 'null' or s.kind = 'children' as had_result
 ),
 
--- Notes in the job's attempts that results were deleted.
+-- The job's errors may quote the deleted results, so its attempts get a note for redaction.
 noted as (
   update {schema}.job_attempt a
   set report = coalesce(a.report, '{}') || '{"forgotten_steps": true}'

@@ -1,8 +1,8 @@
--- Decides whether a live process could run a job with code of at least some version.
+-- Decides whether a live process could run a job with some workflow version or a higher one.
 --
 -- Parameters:
 --   :job_id   bigint   of a job that has steps, and so a row of its own
---   :version  integer
+--   :version  integer  the lowest workflow version that would do
 --
 -- Indexes: job_pkey, session_live and a_session_registers_once. Always one row.
 select (

@@ -1,8 +1,10 @@
--- The events that nearly ended a job's latest wait that is open or has timed out: the newest for
--- each reason. They may belong to any tenant.
+-- Explains why a job's wait has got no event, by finding the events that nearly ended it. It takes
+-- the job's latest wait that is open or has timed out, and returns the newest event for each
+-- reason. Those events may belong to any tenant.
 --
--- No index finds events by their subject. Those of the awaited types in the job's tenant and
--- without one are found through `listed_event`, and all others only among the newest events.
+-- No index finds events by their subject. Those of the awaited types are found through
+-- `listed_event` if they have the job's tenant or none. All others are found only among the newest
+-- events.
 --
 -- Parameters:
 --   :job_id    bigint
@@ -11,7 +13,9 @@
 -- Indexes: a_step_is_stored_once, the primary key of listed_event, and that of event, backwards.
 --
 -- No row: the job has no such wait, or no such event was found.
-with wait as materialized (
+with
+-- The wait. `second_tenant` is the other tenant that it hears, or else its own again.
+wait as materialized (
   select w.name, w.tenant, w.subject, w.due_at, w.finished_at, j.event_seq as own_seq,
     case when w.kind is null then w.since end as since,
     coalesce(w.selection -> 'types', jsonb_build_object(w.type, null)) as types,
@@ -37,25 +41,25 @@ heard as materialized (
   cross join lateral (
     select wanted.type where wanted.pattern is null
     union all
-    select d.type::text collate "default"
-    from {schema}.event_type d
-    where wanted.pattern is not null and d.type ~ wanted.pattern) t
+    select declared.type::text collate "default"
+    from {schema}.event_type declared
+    where wanted.pattern is not null and declared.type ~ wanted.pattern) t
   limit 100
 ),
 
--- Up to 40 events about the wait's subject.
+-- Events about the wait's subject: up to 20 listed ones, and up to 20 of the newest events.
 candidates as materialized (
-  (select x.seq, x.occurred_at
+  (select listed.seq, listed.occurred_at
    from wait w
    cross join heard t
-   cross join lateral (select w.tenant union select '') o(tenant)
+   cross join lateral (select w.tenant union select '') tenants(tenant)
    cross join lateral (
-     select x.seq, x.occurred_at
-     from {schema}.listed_event x
-     where x.subject_hash = {schema}.subject_hash(o.tenant, t.type, w.subject)
-     order by x.occurred_at desc, x.seq desc
-     limit 5) x
-   order by x.seq desc
+     select listed.seq, listed.occurred_at
+     from {schema}.listed_event listed
+     where listed.subject_hash = {schema}.subject_hash(tenants.tenant, t.type, w.subject)
+     order by listed.occurred_at desc, listed.seq desc
+     limit 5) listed
+   order by listed.seq desc
    limit 20)
   union
   (select e.seq, e.occurred_at
@@ -73,10 +77,12 @@ candidates as materialized (
 judged as materialized (
   select w.name, e.seq, e.type::text, e.tenant::text, e.occurred_at,
     case
+      -- The event has another type.
       when not exists (
         select from jsonb_each_text(w.types) wanted(type, pattern)
         where e.type = wanted.type or e.type ~ wanted.pattern)
-        -- Earlier events about the subject usually led to the job, and later ones came from it.
+        -- That is reported only between the job's first step and the end of the wait. Earlier
+        -- events about the subject usually led to the job, and later ones came from it.
         then case
           when e.tenant in (w.tenant, '')
             and e.occurred_at between w.first_step_at and coalesce(w.finished_at, 'infinity')
@@ -100,6 +106,8 @@ judged as materialized (
   cross join candidates c
   cross join {schema}.event_at(c.seq, c.occurred_at) e
   where e.subject = w.subject
+    -- Leaves out the job's own event, erased events, the events about the job's end, and those
+    -- that have ended one of its waits.
     and e.seq is distinct from w.own_seq
     and e.headers -> 'postrider-erased' is null
     and e.headers ->> 'postrider-discarded-job' is distinct from :job_id::text

@@ -1,4 +1,4 @@
--- Looks at an open wait in a race again.
+-- Checks an open wait in a race again.
 --
 -- Parameters:
 --   :job_id    bigint

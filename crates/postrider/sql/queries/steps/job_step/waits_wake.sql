@@ -1,5 +1,6 @@
--- Wakes some jobs whose wait is over. It does not wait for the disk: a crash brings its calls back,
--- and the claim of a woken job makes it durable.
+-- Runs one round of `wake_waits`, and tells whether any group has a wake-up. It does not wait for
+-- the disk: a crash brings the deleted wake-ups back, and the claim of a woken job makes it
+-- durable.
 --
 -- Always one row.
 select w.*, exists (select from {schema}.next_group_calls(1, 0)) as has_groups,

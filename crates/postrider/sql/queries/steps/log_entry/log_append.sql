@@ -3,7 +3,7 @@
 -- Parameters:
 --   :job_id      bigint
 --   :token       bigint     the run's lease
---   :chunk       integer    the same for a repetition
+--   :chunk       integer    its number in the run, by which a repeated call is recognized
 --   :levels      text[]
 --   :json_texts  text[]     null for a gap
 --   :gaps        integer[]  how many entries each gap stands for

@@ -1,0 +1,15 @@
+-- Tells waits about watches: whether a watch records events that wake a condition. Each placeholder
+-- in the watch's subject, such as a column's name in braces, matches any text.
+--
+-- Takes:
+--   {step}  a row of `job_step`
+--
+-- Gives a condition.
+exists (
+  select
+  from {schema}.watch x
+  where x.timer is null
+    and {schema}.hears_type({step}, x.type)
+    -- Escapes the special characters of `like`, and then replaces each placeholder by `%`.
+    and {step}.subject like regexp_replace(
+      regexp_replace(x.subject, '[\\%_]', '\\\&', 'g'), '\{[^{}]+\}', '%', 'g'))
