@@ -10,18 +10,28 @@ $$;
 -- oldest first.
 create or replace function {schema}.enqueued() returns jsonb
   language sql stable set search_path = pg_catalog, pg_temp as $$
-  select coalesce(jsonb_agg(jsonb_build_object(
-      'id', j.id, 'kind', s.name, 'arguments', j.arguments, 'tenant', j.tenant, 'key', j.key,
-      'state', j.state, 'due_at', j.due_at, 'output', j.output,
-      'headers', coalesce(j.headers, '{}'), 'expires_at', j.start_by)
-    order by j.id), '[]')
+  select coalesce(
+    jsonb_agg(
+      jsonb_build_object(
+        'id', j.id,
+        'kind', s.name,
+        'arguments', j.arguments,
+        'tenant', j.tenant,
+        'key', j.key,
+        'state', j.state,
+        'due_at', j.due_at,
+        'output', j.output,
+        'headers', coalesce(j.headers, '{}'),
+        'expires_at', j.start_by)
+      order by j.id),
+    '[]')
   from (
-    select w.id, w.subscription_id, w.arguments, w.tenant, w.key, w.state, w.due_at,
-      null::jsonb as output, w.headers, w.start_by
-    from {schema}.job w
+    select u.id, u.subscription_id, u.arguments, u.tenant, u.key, u.state,
+      u.due_at, null::jsonb as output, u.headers, u.start_by
+    from {schema}.job u
     union all
-    select h.id, h.subscription_id, h.arguments, h.tenant, h.key, h.state, null, h.output, h.headers,
-      null
+    select h.id, h.subscription_id, h.arguments, h.tenant, h.key, h.state,
+      null, h.output, h.headers, null
     from {schema}.job_history h) j
   join {schema}.subscription s on s.id = j.subscription_id
   where s.source = 'enqueue' and not {schema}.is_own(s.name)
@@ -50,36 +60,57 @@ begin
     perform {schema}.refuse('PR002', 'span', 'span: must be between zero and ten years');
   end if;
 
+  -- Jobs and lanes. The due time that marks an unjudged event is no real time, and stays.
   perform {schema}.keep_batches_whole(true);
-  update {schema}.job set due_at = coalesce(nullif(due_at, {unjudged_due_at}) - span, due_at),
-    created_at = created_at - span, start_by = start_by - span,
-    idempotency_key = {schema}.job_idempotency_key(idempotency_key, origin, id, created_at);
+  update {schema}.job
+    set due_at = coalesce(nullif(due_at, {unjudged_due_at}) - span, due_at),
+      created_at = created_at - span,
+      start_by = start_by - span,
+      -- A key that is derived from `created_at` is stored now, so that it does not change.
+      idempotency_key = {schema}.job_idempotency_key(idempotency_key, origin, id, created_at);
   perform {schema}.keep_batches_whole(false);
+
   update {schema}.lane
-  set next_due_at = coalesce(nullif(next_due_at, {unjudged_due_at}) - span, next_due_at),
-    served_at = served_at - span, token_at = token_at - span, bucket_full_at = bucket_full_at - span,
-    held_until = held_until - span;
+    set next_due_at = coalesce(nullif(next_due_at, {unjudged_due_at}) - span, next_due_at),
+      served_at = served_at - span,
+      token_at = token_at - span,
+      bucket_full_at = bucket_full_at - span,
+      held_until = held_until - span;
 
-  -- A deadline in the past would not wait for the fan-out of the events that were recorded since.
-  -- Those that pass keep their order, which decides a race.
+  -- The deadlines of waits move back only as far as the present. One in the past would not wait for
+  -- the fan-out of the events that were recorded since. Those that reach the present keep their
+  -- order, a microsecond apart, because that order decides a race.
   update {schema}.job_step s
-    set due_at = greatest(s.due_at - span, clock.at + w.place * interval '1 microsecond')
-    from clock_timestamp() clock(at), (
-      select job_id, name, rank() over (partition by job_id order by due_at) as place
-      from {schema}.job_step where finished_at is null and kind is distinct from 'failure') w
-    where (s.job_id, s.name) = (w.job_id, w.name);
-  update {schema}.job_step set since = greatest(since - span, clock_timestamp())
-    where kind = 'failure' and since > now();
-  update {schema}.lane_call set due_at = due_at - span;
-  -- The time that a timer remembers is its row's, which stays.
-  update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span
-    where timer_time is null;
-  update {schema}.fanout_failure set retry_at = retry_at - span;
-  update {schema}.periodic set next_due_at = next_due_at - span;
-  update {schema}.schedule set due_at = due_at - span, counts_from = counts_from - span,
-    next_tick_at = next_tick_at - span, revision = revision + 1;
+    set due_at = greatest(s.due_at - span, clock.at + ranked.place * interval '1 microsecond')
+    from clock_timestamp() clock(at),
+      (select job_id, name, rank() over (partition by job_id order by due_at) as place
+       from {schema}.job_step
+       where finished_at is null and kind is distinct from 'failure') ranked
+    where (s.job_id, s.name) = (ranked.job_id, ranked.name);
 
-  -- A tick can now come again.
+  -- The backoff of failed steps.
+  update {schema}.job_step
+    set since = greatest(since - span, clock_timestamp())
+    where kind = 'failure' and since > now();
+
+  update {schema}.lane_call set due_at = due_at - span;
+
+  -- A timer's key is left out. It remembers a time from the application's row, which does not move.
+  update {schema}.unique_key
+    set enqueued_at = enqueued_at - span, kept_until = kept_until - span
+    where timer_time is null;
+
+  update {schema}.fanout_failure set retry_at = retry_at - span;
+
+  update {schema}.periodic set next_due_at = next_due_at - span;
+  update {schema}.schedule
+    set due_at = due_at - span,
+      counts_from = counts_from - span,
+      next_tick_at = next_tick_at - span,
+      revision = revision + 1;
+
+  -- A periodic job may now reach the time of an earlier tick again, which must not count as a
+  -- repeat.
   delete from {schema}.periodic_tick;
 end
 $$;
@@ -89,23 +120,25 @@ $$;
 create or replace function {schema}.clear_work() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 declare
-  name text;
+  table_name text;
 begin
   perform {schema}.require_test_database();
+
   perform {schema}.keep_batches_whole(true);
-  foreach name in array array['owed', 'fanout_failure', 'fanout', 'endpoint_fanout',
-      'replay_job', 'replay',
-    'job', 'job_history', 'job_attempt', 'lease', 'lane_call', 'lane', 'unique_key', 'record_key',
-    'request_key', 'inbox', 'periodic', 'alert', 'event', 'job_step', 'wait_feed', 'wait_call',
-    'listed_event', 'job_group', 'group_member', 'group_call', 'source_outcome',
-    'subscription_sample', 'schedule']
+  foreach table_name in array array[
+    'owed', 'fanout_failure', 'fanout', 'endpoint_fanout', 'replay_job', 'replay',
+    'job', 'job_history', 'job_attempt', 'lease', 'lane_call', 'lane',
+    'unique_key', 'record_key', 'request_key', 'inbox', 'periodic', 'alert', 'event',
+    'job_step', 'wait_feed', 'wait_call', 'listed_event', 'job_group', 'group_member', 'group_call',
+    'source_outcome', 'subscription_sample', 'schedule']
   loop
-    execute format('delete from %s.%I', {schema_literal}, name);
+    execute format('delete from %s.%I', {schema_literal}, table_name);
   end loop;
   perform {schema}.keep_batches_whole(false);
 
   -- A timer's snapshot stays finished. A new one would undo `advance_time` at the next start.
-  delete from {schema}.watch_snapshot s using {schema}.watch w
+  delete from {schema}.watch_snapshot s
+    using {schema}.watch w
     where w.id = s.watch_id and w.timer is null;
 end
 $$;

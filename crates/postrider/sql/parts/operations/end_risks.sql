@@ -1,4 +1,5 @@
--- Counts the finished jobs whose retry would go against the reason for which they ended.
+-- Counts the finished jobs whose retry needs a warning: the later jobs of their key have not waited
+-- for them, they have expired, or something has taken their place.
 --
 -- Takes:
 --   {job}  a row of `job_history` that has not completed

@@ -40,15 +40,15 @@ and (:due is null
   or :due = 'later' and {job}.due_at > (select {now})
   or :due = 'now' and {job}.due_at <= (select {now}))
 and (:was_tried is null
-  or {job}.finished_at is null
+  or ({job}.finished_at is null
     and :was_tried = (({job}.attempt > 0 or {job}.last_error is not null)
-      and not {is_suspended(job => {job})}))
+      and not {is_suspended(job => {job})})))
 and (not :only_waiting
-  or {job}.state = 'pending' and {job}.due_at > (select {now}) and {is_suspended(job => {job})})
+  or ({job}.state = 'pending' and {job}.due_at > (select {now}) and {is_suspended(job => {job})}))
 and (:since is null or coalesce({job}.finished_at, {job}.created_at) >= :since)
 and (:until is null or coalesce({job}.finished_at, {job}.created_at) < :until)
 and (:tenant is null or {job}.tenant = :tenant)
-and (:subscription is null and :queue is null
+and ((:subscription is null and :queue is null)
   or {job}.subscription_id = any(array(
     select s.id
     from {schema}.subscription s
@@ -69,6 +69,7 @@ and (:subject is null
     from {schema}.job_step awaiting
     where awaiting.job_id = {job}.id and {waits_for_subject(step => awaiting, subject => :subject)}
     limit 1))
+-- Only a child has a `place` in its group.
 and (:no_children is not true
   or (
     select true

@@ -58,9 +58,12 @@ batches as not materialized (
    order by h.id desc)
 ),
 
--- The matching jobs of those batches but the first. Jobs in batches are due, and have no arguments
--- or errors. The limit is 1,000 larger, because up to that many may belong after a job of the next
--- batch. `tenant` is left for `page`, because it costs a look-up of the event.
+-- The matching jobs of those batches, except for the first job of each, which the CTEs above have.
+-- Jobs in batches are due, and have no arguments or errors. `tenant` is left for `page`, because it
+-- costs a look-up of the event.
+--
+-- The jobs come in the order of their batches, whose ids may overlap. Up to 1,000 of them may
+-- belong after a job of the next batch, so the limit is that much larger.
 batched as (
   select j.id, j.event_seq, j.event_occurred_at,
     {shown_columns}

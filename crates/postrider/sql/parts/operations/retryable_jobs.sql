@@ -1,5 +1,6 @@
--- Finds the finished jobs that a bulk retry takes: discarded or cancelled, not erased or moved, and
--- with their event and subscription still present. It takes one that `is_left_out` only by its id.
+-- Finds the finished jobs that a bulk retry takes. They are discarded or cancelled, are neither
+-- erased nor moved, and still have their event and subscription. A job for which `is_left_out` is
+-- true is taken only if the operator has named it.
 --
 -- Takes:
 --   {jobs}      a table with the `id` of each job to check

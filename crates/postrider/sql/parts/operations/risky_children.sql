@@ -1,5 +1,6 @@
--- Counts the children that a retry of their parents runs again, although they are meant not to run
--- or their keys have gone on. It reads up to 1,000 children of each step.
+-- Counts the children that a retry of their parents would run again, although they were meant not
+-- to run, or the later jobs of their key have not waited for them. It reads up to 1,000 children of
+-- each step.
 --
 -- Takes:
 --   {parents}  a table with the `id` of each job that is retried

@@ -7,6 +7,8 @@
 --   {jobs}  a table with `id`, `subscription_id`, `state` and `last_error`
 --
 -- Gives the CTE `similar_errors`, which `error_groups` reads, and its helper `texts`.
+
+-- The jobs, grouped by the first line of their error.
 texts as (
   select p.subscription_id,
     split_part(ltrim(left(p.last_error, 200), E'\n'), E'\n', 1) as line,
@@ -17,6 +19,7 @@ texts as (
   group by 1, 2
 ),
 
+-- Those groups, merged by their pattern. `line` is null unless a group has only one.
 similar_errors as (
   select t.subscription_id, sum(t.jobs)::bigint as jobs, max(t.job_id) as job_id,
     (array_agg(t.error order by t.job_id desc))[1] as error,
@@ -25,6 +28,7 @@ similar_errors as (
       t.line, '"[^"]*"|`[^`]*`|\S+@\S+|[[:xdigit:]-]{36}|\m\w*\d\w*', E'\n', 'g') as pattern
   from texts t
   group by t.subscription_id, pattern,
+    -- The status code, which the pattern has replaced.
     substring(t.line from '(?i)(?:returned|answered|status|code|http):? (\d{1,3})\M')
   order by jobs desc, job_id desc
   limit 100

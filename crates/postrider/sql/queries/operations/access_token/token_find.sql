@@ -1,4 +1,4 @@
--- Finds the holder of a token, and records the token's use at most once a minute.
+-- Finds the owner of a token, and records the token's use at most once a minute.
 --
 -- Parameters:
 --   :hash  bytea  the token's hash

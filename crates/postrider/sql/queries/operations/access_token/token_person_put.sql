@@ -1,5 +1,5 @@
--- Creates or renews the token of a person whom an identity provider signed in. The hash identifies
--- the person, never the name: a name that another active token has gets a suffix.
+-- Creates or renews the token of a person whom an identity provider signed in. The person is
+-- identified by the hash, never by the name. A name that another active token has gets a suffix.
 --
 -- Parameters:
 --   :name        text

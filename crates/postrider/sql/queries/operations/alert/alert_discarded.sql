@@ -1,5 +1,8 @@
--- Lists the subscriptions whose jobs have failed for good, with their number and the newest of
--- them. Tells whether the parent or the key of one of the newest 20 has gone on without it.
+-- Lists the subscriptions with jobs that have failed for good, each with the number of those jobs
+-- and the newest of them. Two columns describe the newest 20:
+--
+--   has_left_children  one is a child whose parent has gone on without it
+--   is_out_of_order    one has a key whose later jobs have not waited for it
 --
 -- Parameters:
 --   :count_max     bigint  where a count stops; `jobs` is one higher if there are more
@@ -11,6 +14,7 @@ with recursive
 -- Each subscription's newest failed job. Walks the index backwards, from one subscription's
 -- newest job to that of the subscription before it.
 newest as (
+  -- The start is no job. Its id is just above that of the one subscription, or of all.
   select 0 as nth,
     coalesce(
       (
@@ -37,19 +41,28 @@ newest as (
 
 select s.name as subscription, counted.jobs, n.id as job_id, n.last_error as error,
   n.finished_at > {now} - interval '1 hour' as is_recent,
+  -- Both subqueries compare with a range, so that only the index job_failed has their order.
   exists (
-    select from (
-      select h.id from {schema}.job_discarded h
-      where h.subscription_id between s.id and s.id and {has_failed(job => h)}
+    select
+    from (
+      select h.id
+      from {schema}.job_discarded h
+      where h.subscription_id between s.id and s.id
+        and {has_failed(job => h)}
         and s.source = 'enqueue'
-      order by h.subscription_id desc, h.id desc limit 20) h
+      order by h.subscription_id desc, h.id desc
+      limit 20) h
     where {has_parent_moved_on(job => h.id)}) as has_left_children,
   exists (
-    select from (
-      select h.id, h.subscription_id from {schema}.job_discarded h
-      where h.subscription_id between s.id and s.id and {has_failed(job => h)}
+    select
+    from (
+      select h.id, h.subscription_id
+      from {schema}.job_discarded h
+      where h.subscription_id between s.id and s.id
+        and {has_failed(job => h)}
         and s.lane_on_failure is not null
-      order by h.subscription_id desc, h.id desc limit 20) h
+      order by h.subscription_id desc, h.id desc
+      limit 20) h
     where {has_key_gone_on(job => h)}) as is_out_of_order
 from newest n
 join {schema}.subscription s

@@ -8,25 +8,25 @@
 --
 -- Indexes: endpoint_given_up, endpoint_failing.
 (
-  select n.id, n.url, n.label, n.tenant, n.disabled_reason as reason, 100::smallint as percent,
+  select e.id, e.url, e.label, e.tenant, e.disabled_reason as reason, 100::smallint as percent,
     null::bigint as lasts_ms, true as is_lasting
-  from {schema}.endpoint n
-  where n.is_given_up
-    and n.disabled_at is not null
-    and (:tenant is null or n.tenant = :tenant)
-  order by n.disabled_at desc limit :limit
+  from {schema}.endpoint e
+  where e.is_given_up
+    and e.disabled_at is not null
+    and (:tenant is null or e.tenant = :tenant)
+  order by e.disabled_at desc limit :limit
 )
 
 union all
 
 (
-  select n.id, n.url, n.label, n.tenant, n.last_error, n.warned_percent,
-    (extract(epoch from f.lasts) * 1000)::bigint,
-    n.warned_percent > 0 or n.failures >= 3 and f.lasts > interval '5 minutes' as is_lasting
-  from {schema}.endpoint n
-  cross join lateral (select {now} - n.failing_since as lasts) f
-  where n.failing_since is not null
-    and n.disabled_at is null
-    and (:tenant is null or n.tenant = :tenant)
-  order by is_lasting desc, n.failing_since limit :limit
+  select e.id, e.url, e.label, e.tenant, e.last_error, e.warned_percent,
+    (extract(epoch from outage.lasts) * 1000)::bigint,
+    e.warned_percent > 0 or (e.failures >= 3 and outage.lasts > interval '5 minutes') as is_lasting
+  from {schema}.endpoint e
+  cross join lateral (select {now} - e.failing_since as lasts) outage
+  where e.failing_since is not null
+    and e.disabled_at is null
+    and (:tenant is null or e.tenant = :tenant)
+  order by is_lasting desc, e.failing_since limit :limit
 )

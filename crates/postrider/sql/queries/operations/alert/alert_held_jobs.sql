@@ -1,5 +1,5 @@
--- Lists the subscriptions and kinds whose jobs are held by a difference from their records. A job
--- that only waits for a running worker of its version is left out.
+-- Lists the subscriptions and kinds with held jobs, which differ from their records. A job is left
+-- out if it only needs a workflow version that a running worker has.
 --
 -- Parameters:
 --   :count_max  bigint   the most held jobs to read
@@ -23,13 +23,13 @@ grouped as materialized (
   group by h.subscription_id, h.needed_version
 )
 
-select u.name as subscription, sum(g.jobs)::bigint as jobs, min(g.job_id) as job_id,
+select owner.name as subscription, sum(g.jobs)::bigint as jobs, min(g.job_id) as job_id,
   max(g.needed_version) as needed_version,
   (select count(*) from held) = :count_max as is_cut,
   (extract(epoch from greatest({now} - min(g.found_at), '0')) * 1000)::bigint as lasts_ms
 from grouped g
-join {schema}.subscription u on u.id = g.subscription_id
+join {schema}.subscription owner on owner.id = g.subscription_id
 where not {has_worker_of_version(subscription => g.subscription_id, version => g.needed_version)}
-group by u.name
-order by u.name
+group by owner.name
+order by owner.name
 limit :limit

@@ -1,6 +1,4 @@
--- Counts the events that are kept beyond their retention: those in the default partition, in
--- partitions that are a day overdue because many of their events are pinned, and in partitions that
--- stay for other types.
+-- Counts the events that are kept beyond their retention.
 --
 -- Parameters:
 --   :count_max  bigint  where the count stops; the result is one higher if there are more
@@ -10,21 +8,32 @@ with in_default as materialized (
   select e.type, e.occurred_at from {schema}.event_default e limit :count_max + 1
 ),
 
--- The default partition also has events that came before their own partition, and have not expired.
+-- The time before which the events of each type have expired.
 expiry as materialized (
   select e.type, {now} - {schema}.retention_of(e.type) as before from in_default e group by e.type
 )
 
 select count(*) as events
 from (
+  -- The expired events in the default partition. Its others came before their own partition
+  -- existed.
   select from in_default e join expiry x using (type) where e.occurred_at < x.before
+
   union all
-  select from {schema}.event e
+
+  -- The events in partitions that are a day overdue, because many of their events are pinned.
+  select
+  from {schema}.event e
   where e.occurred_at
       < now() - (select r.longest from {schema}.retention_range() r) - interval '2 days'
     and e.tableoid <> to_regclass('{schema_in_literal}.event_default')
+
   union all
-  select from {schema}.day_inventory i, generate_series(1, least(i.pinned, :count_max + 1))
+
+  -- A row for each pinned event in the partitions that stay for types with a longer retention.
+  select
+  from {schema}.day_inventory i, generate_series(1, least(i.pinned, :count_max + 1))
   where i.day in (select day from {schema}.partitions_of('event'))
+
   limit :count_max + 1
 ) counted

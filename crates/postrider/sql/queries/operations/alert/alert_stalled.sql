@@ -1,7 +1,7 @@
 -- Lists the active subscriptions whose jobs make no progress, with an example job. `stall` is:
 --   unhandled  Jobs are due, but no process handles them and no client pulled within five minutes.
 --              `unhandled_ms` is the time since their last handler stopped, if that was recent.
---   held       A job that failed permanently holds its key's lane.
+--   held       A key is held by a job that has failed for good.
 --   failing    One of a sample of the jobs that are not yet due has failed three times. Endpoints
 --              and unreachable sinks are reported separately.
 --
@@ -49,6 +49,7 @@ unhandled as materialized (
     order by j.due_at limit 1
   ) head
   where s.id not in (select h.id from handled h)
+    -- A pull has a session whose `version` is `pull`, and whose name has that of the subscription.
     and 'pull ' || s.name not in (
       select distinct o.name
       from {schema}.session o
@@ -97,6 +98,7 @@ stalled as (
 
   union all
 
+  -- The oldest held key of each subscription with order.
   (
     select 'held', s.name, s.sink, l.held_at, l.held_job_id, l.held_reason
     from active s
@@ -109,6 +111,7 @@ stalled as (
         order by l.held_at limit 1000
       ) l
       where l.held_job_id is not null
+        -- A job that a step has suspended has recovered from its failure.
         and (
           select true
           from {schema}.job_step x
@@ -126,6 +129,8 @@ stalled as (
 
   union all
 
+  -- One failing job of each subscription, from a sample that begins with the jobs that are due
+  -- last.
   (
     select 'failing', s.name, s.sink, j.created_at, j.id, j.last_error
     from active s
@@ -166,6 +171,7 @@ stalled as (
           limit 1
         ))
         and j.unreached_since is null
+        -- No step has suspended the job.
         and (
           select true
           from {schema}.job_step x
@@ -183,6 +189,7 @@ stalled as (
 
 select t.stall, t.name, t.sink, t.job_id, t.error,
   (extract(epoch from (select at from moment) - t.since) * 1000)::bigint as lasts_ms,
+  -- The time since the end of the last session that handled the subscription.
   case
     when t.stall = 'unhandled'
       then (

@@ -1,5 +1,7 @@
--- Tells where anything could need attention, so that a check runs only the statements for those
--- places. A column may be true in vain, but never false while its statement would find something.
+-- Tells where anything could need attention, so that the check for alerts runs only the statements
+-- for those places. Each boolean column stands for one statement. It may be true although the
+-- statement then finds nothing, but is never false if the statement would find something.
+--
 -- Also reads the thresholds, and how full the server's notification queue is, from 0 to 1.
 --
 -- Indexes: job_next and lane_held, one probe per subscription and priority; endpoint_given_up and
@@ -49,7 +51,7 @@ select t.alert_owed_max, t.alert_owed_age_max_s, t.alert_discarded_max, t.alert_
     where s.deleted_at is null
       and {has_sink(subscription => s)}) as sinks,
 
-  -- An engine may not read this table.
+  -- An engine's role may not read `adoption`, so this asks for its size.
   pg_relation_size('{schema_in_literal}.adoption') > 0 as adoptions,
   exists (select from {schema}.backlog_limit) as backlog_limits,
   exists (select from {schema}.endpoint n where n.is_given_up and n.disabled_at is not null)
@@ -64,11 +66,16 @@ select t.alert_owed_max, t.alert_owed_age_max_s, t.alert_discarded_max, t.alert_
   exists (select from {schema}.next_wait_feeds(1))
     or exists (select from {schema}.next_wait_calls(1, 'infinity'))
     or exists (select from {schema}.next_group_calls(1, 0)) as waits,
-  exists (select from {schema}.subscription s where s.lane_on_failure is not null
-    and s.source = 'enqueue' and s.deleted_at is null) as cycles,
+  -- Parents can wait for each other only through a job kind with order.
+  exists (
+    select from {schema}.subscription s
+    where s.lane_on_failure is not null and s.source = 'enqueue' and s.deleted_at is null)
+    as cycles,
+  -- `min` makes the plan use the index job_step_held.
   (select min(s.job_id) from {schema}.job_step s where s.hold is not null) is not null as holds,
 
   exists ({horizon_holders}) as snapshots,
+  -- One condition for each of the three places that `alert_pinned` reads.
   pg_relation_size(to_regclass('{schema_in_literal}.event_default')) is distinct from 0
     or exists (select from {schema}.day_inventory i where i.pinned > 0)
     or (select min(p.day) from {schema}.partitions_of('event') p)

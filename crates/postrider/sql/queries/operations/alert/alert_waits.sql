@@ -1,17 +1,23 @@
--- Tells how long wake-ups have been overdue, and lists the unfinished groups whose jobs all ended
--- over a minute ago. Of the oldest 1,000 closed groups and as many open ones, it reads the members
--- of 20 each that are not known to be busy.
+-- Finds the waits and groups that engines should have ended by now:
+--
+--   overdue_ms    how long the first feed or wake-up of a wait has been overdue
+--   unwoken       the jobs whose wait is over, but has no wake-up
+--   closed, open  the unfinished groups whose jobs all ended over a minute ago
+--
+-- It examines the oldest 1,000 closed groups, and as many open ones. Of either sort, it reads the
+-- members of 20 groups whose awaited job has ended. `is_partial` says that these limits were
+-- reached.
 --
 -- Parameters:
---   :includes_uncalled  boolean  whether to include the waits and closed groups without a call,
---                                and the groups that have been open for a day
+--   :includes_uncalled  boolean  whether to include the waits and closed groups without a
+--                                wake-up, and the groups that have been open for a day
 --   :members_max        bigint   the maximum number of members to read in each group
 --
 -- Indexes: job_group_closed, job_group_unfinished, and the primary keys of the other tables. Always
 -- one row.
 with
--- The groups that have a call, unless the groups are scanned directly.
-called as materialized (
+-- The groups that have a wake-up. Not needed if `unfinished` scans all groups.
+woken as materialized (
   select distinct coalesce(c.group_id, m.group_id) as id
   from {schema}.next_group_calls(1001, 0) c
   left join lateral (
@@ -26,7 +32,7 @@ called as materialized (
 -- The unfinished groups to examine.
 unfinished as materialized (
   select g.*
-  from called c
+  from woken c
   cross join lateral (select * from {schema}.job_group g where g.id = c.id limit 1) g
   where g.finished_at is null and g.closed_at is not null
   union all
@@ -45,7 +51,8 @@ unfinished as materialized (
   )
 ),
 
--- The groups that are old enough to be stuck, and whose awaited job has ended.
+-- The groups whose awaited job has ended, and that are old enough to be stuck: closed for a minute,
+-- or open for a day.
 suspect as materialized (
   select g.id, g.name,
     g.closed_at is not null as is_closed,

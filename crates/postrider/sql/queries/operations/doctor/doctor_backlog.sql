@@ -26,7 +26,7 @@ select (select count(*) from owed) as owed,
     select count(*)
     from (
       select from {schema}.fanout_failure x
-      -- Leaves out the events that a tenant's move holds, as `tenant_held_events` finds them.
+      -- Leaves out the events of a held tenant, as `tenant_held_events` finds them.
       where x.poisoned_at is null and (x.is_behind or x.retry_at is distinct from 'infinity')
       limit :count_max + 1
     ) counted

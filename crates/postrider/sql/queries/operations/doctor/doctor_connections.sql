@@ -8,7 +8,7 @@
 select current_setting('max_connections')::bigint
     - current_setting('superuser_reserved_connections')::bigint
     - case
-      when may.use_reserved then 0
+      when limits.use_reserved then 0
       else coalesce(current_setting('reserved_connections', true)::bigint, 0)
     end as most,
   count(*) as used,
@@ -19,17 +19,19 @@ select current_setting('max_connections')::bigint
     where own.purpose = ' listen' and a.pid in (
       select l.pid from pg_locks l where l.locktype = 'advisory' and l.mode = 'ExclusiveLock')
   ) as locking,
-  count(*) filter (where a.usesysid = may.role) as role_used,
-  may.role_most,
+  count(*) filter (where a.usesysid = limits.role) as role_used,
+  limits.role_most,
   count(*) filter (where a.datname = current_database()) as database_used,
-  may.database_most
+  limits.database_most
 from pg_stat_activity a
+-- The purpose of one of Postrider's connections is the rest of its application name.
 cross join lateral (
   select case
     when starts_with(a.application_name, :name_prefix) and a.datname = current_database()
       then substr(a.application_name, length(:name_prefix) + 1)
   end as purpose
 ) own
+-- The limits of this role and this database, and whether the role may use reserved connections.
 cross join (
   select r.oid as role,
     case when r.rolconnlimit >= 0 and not r.rolsuper then r.rolconnlimit::bigint end as role_most,
@@ -42,7 +44,7 @@ cross join (
     ) as use_reserved
   from pg_roles r, pg_database d
   where r.rolname = current_user and d.datname = current_database()
-) may
+) limits
 -- The type of another role's process may be hidden. A client's has a database and a role.
 where coalesce(a.backend_type = 'client backend', a.datid is not null and a.usesysid is not null)
-group by may.role, may.role_most, may.database_most, may.use_reserved
+group by limits.role, limits.role_most, limits.database_most, limits.use_reserved

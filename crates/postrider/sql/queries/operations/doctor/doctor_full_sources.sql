@@ -15,6 +15,7 @@ with recent as materialized (
 select s.name::text
 from {schema}.source s
 join recent r on r.type = 'incoming.' || s.name || '.other'
+-- `/` comes right after `.`, so the range has all types with the source's prefix.
 where (
     select count(*) from {schema}.event_type t
     where t.type > 'incoming.' || s.name || '.' and t.type < 'incoming.' || s.name || '/'

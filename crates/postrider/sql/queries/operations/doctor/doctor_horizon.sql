@@ -1,14 +1,16 @@
--- Lists those who keep the vacuum horizon from advancing, oldest first: the five that have been
--- open longest, and the five oldest whose time is unknown. Every short query has the same horizon
--- as an old transaction, so the horizon alone would not find that one.
-select who.kind, who.name, who.application, who.detail,
-  age(who.xid)::bigint as transactions,
-  who.open_ms, who.query_ms
+-- Lists what keeps the vacuum horizon from advancing, oldest first: the five
+-- that have been open longest, and the five oldest whose time is unknown.
+--
+-- Every short query has the same horizon as an old transaction that is open beside it. So sorting
+-- by the horizon alone would not find that transaction.
+select holder.kind, holder.name, holder.application, holder.detail,
+  age(holder.xid)::bigint as transactions,
+  holder.open_ms, holder.query_ms
 from (
   select h.*,
     row_number() over (partition by h.open_ms is null order by h.open_ms desc, age(h.xid) desc)
       as nth
   from ({horizon_holders}) h
-) who
-where who.nth <= 5
-order by age(who.xid) desc, who.nth
+) holder
+where holder.nth <= 5
+order by age(holder.xid) desc, holder.nth

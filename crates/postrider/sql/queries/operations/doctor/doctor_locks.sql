@@ -4,6 +4,7 @@
 -- Reads only the catalog. Always one row.
 select
   (
+    -- Each table, the parent included, takes a lock for itself and one for each index.
     select (1 + (select count(*) from pg_inherits i where i.inhparent = t.id))
       * (1 + (select count(*) from pg_index x where x.indrelid = t.id))
     from to_regclass('{schema_in_literal}.event') t(id)

@@ -23,6 +23,7 @@ with secret(key_id, sort, owner) as (
 
   union all
 
+  -- An encrypted setting of a sink starts with `sealed:` and the eight digits of the key's id.
   select substring(v.value from 8 for 8), 'sink', s.id::text
   from {schema}.subscription s
   cross join jsonb_each_text(s.settings) v

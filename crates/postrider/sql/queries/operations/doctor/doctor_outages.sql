@@ -1,6 +1,6 @@
 -- Lists the subscriptions whose sink is unreachable, with the error and a lower bound on the
 -- outage's duration. The most recently tried jobs are due last, so a few index entries suffice.
--- Until an alert is raised, the scan goes back only an hour, because an open snapshot keeps the
+-- Until an alert is raised, the scan goes back only an hour, because an old snapshot keeps the
 -- entries of all finished jobs.
 --
 -- Parameters:

@@ -9,7 +9,7 @@
 -- whether some of the rows are events that have outlasted their retention.
 with
 -- The events that a discarded or suspended job may need again.
-again as (
+needed as (
   select h.event_seq as seq, h.event_occurred_at as occurred_at
   from {schema}.job_discarded h
   where h.event_seq is not null
@@ -22,6 +22,7 @@ again as (
 
 select p.parent,
   coalesce(max(d.day) - (clock_timestamp() at time zone 'UTC')::date, -1) as days_ahead,
+  -- The day before the first one without a partition, counted from today and up to 1,000.
   (
     select min(n) - 1
     from generate_series(0, 1000) n
@@ -33,8 +34,10 @@ select p.parent,
   p.parent = 'event' and exists (
     select from (select * from {schema}.event_default limit :count_max) e
     where e.occurred_at < clock_timestamp() - {schema}.retention_of(e.type)
-      and not exists (select from again a where a.seq = e.seq and a.occurred_at = e.occurred_at)
+      and not exists (
+        select from needed kept where kept.seq = e.seq and kept.occurred_at = e.occurred_at)
   ) as has_expired
+-- Each partitioned table, with the count of the rows in its default partition.
 from (
   values (
     'event',
@@ -42,7 +45,8 @@ from (
       select count(*)
       from (
         select from {schema}.event_default e
-        where not exists (select from again a where a.seq = e.seq and a.occurred_at = e.occurred_at)
+        where not exists (
+          select from needed kept where kept.seq = e.seq and kept.occurred_at = e.occurred_at)
         limit :count_max + 1
       ) counted
     )
@@ -52,7 +56,8 @@ from (
       select count(*)
       from (
         select from {schema}.fanout_default e
-        where not exists (select from again a where a.seq = e.seq and a.occurred_at = e.occurred_at)
+        where not exists (
+          select from needed kept where kept.seq = e.seq and kept.occurred_at = e.occurred_at)
         limit :count_max + 1
       ) counted
     )

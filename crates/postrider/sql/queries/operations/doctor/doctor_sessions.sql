@@ -15,6 +15,7 @@ with known as (
     (extract(epoch from clock_timestamp() - coalesce(s.ended_at, s.expires_at)) * 1000)::bigint
       as over_ms
   from {schema}.session s
+  -- A pull worker is listed once, by the session whose id is its `worker_id`.
   where (s.worker_id is null or s.worker_id = s.id)
     -- Lists a fleet process once: the session by which it owns the database is shown only while the
     -- process has no other session here.

@@ -5,7 +5,9 @@
 --   :events_max  bigint  the most events to examine, of those from the last day
 --
 -- Indexes: event_is_one, an_endpoint_has_a_glob_once, a_glob_matches_a_type_once. No row: none.
-with recent as materialized (
+with
+-- For each type, the number of recent events without a tenant, and the newest of them.
+recent as materialized (
   select e.type,
     count(*) filter (where e.tenant = '') as events,
     max(e.seq) filter (where e.tenant = '') as seq
@@ -17,7 +19,7 @@ with recent as materialized (
   group by e.type
 ),
 
--- Tenants choose among few globs, so a sample has them.
+-- The globs of tenants' endpoints. Tenants choose among few globs, so a sample has them all.
 wanted as materialized (
   select g.glob, min(g.endpoint_id) as endpoint_id
   from (select * from {schema}.endpoint_glob g where g.tenant <> '' limit 10000) g
@@ -30,6 +32,7 @@ join {schema}.event_type t on t.type = r.type and t.exposure = 'external'
 join {schema}.endpoint_type m on m.type = r.type
 join wanted w on w.glob = m.glob and w.glob <> '**'
 where r.events > 0
+  -- No endpoint without a tenant wants the type.
   and not exists (
     select from {schema}.endpoint_type o
     join {schema}.endpoint_glob g on g.tenant = '' and g.glob = o.glob

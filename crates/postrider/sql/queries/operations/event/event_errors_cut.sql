@@ -3,7 +3,7 @@
 -- Parameters:
 --   :scan_max  bigint  the maximum number of rows that it scans in each table
 --
--- Indexes: the same as there. Always one row.
+-- Indexes: those of event_page_error. Always one row.
 select
   (select x.seq from {schema}.fanout_failure x order by x.seq desc offset :scan_max limit 1)
     is not null

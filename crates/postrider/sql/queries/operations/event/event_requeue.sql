@@ -4,7 +4,7 @@
 --   :seq  bigint
 --
 -- Index: fanout_failure_pkey.
--- No row: the event is neither failing nor poisoned, or is held for its tenant's move.
+-- No row: the event is neither failing nor poisoned, or belongs to a held tenant.
 update {schema}.fanout_failure x
 set attempts = 0,
   retry_at = {now},

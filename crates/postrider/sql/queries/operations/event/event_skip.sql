@@ -5,7 +5,7 @@
 --   :seq  bigint
 --
 -- Index: fanout_failure_pkey.
--- No row: the event is neither failing nor poisoned, or is held for its tenant's move.
+-- No row: the event is neither failing nor poisoned, or belongs to a held tenant.
 with gone as (
   delete from {schema}.fanout_failure x
   where x.seq = :seq and (x.is_behind or x.retry_at is distinct from 'infinity')

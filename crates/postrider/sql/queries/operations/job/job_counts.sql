@@ -20,7 +20,7 @@ with {lease_running(ids_max => :count_max)},
 {job_countable(leased => leased, ids_max => :count_max)},
 
 -- The subscriptions whose jobs are counted.
-interest as materialized (
+wanted as materialized (
   select s.id,
     :for_workers and (s.paused_at is not null or s.deleted_at is not null
       or (select q.paused_at from {schema}.queue q where q.name = s.queue collate "C") is not null
@@ -30,12 +30,12 @@ interest as materialized (
     and (:queue is null or s.queue = :queue)
     -- The engine itself runs the two kinds of webhooks.
     and (not :for_workers
-      or s.sink = 'handler' and s.name not in ('webhook.delivery', 'webhook.alert'))
+      or (s.sink = 'handler' and s.name not in ('webhook.delivery', 'webhook.alert')))
 ),
 
 -- The subscriptions whose due jobs are counted.
 startable as materialized (
-  select id from interest where not is_stopped
+  select id from wanted where not is_stopped
 ),
 
 -- The pending jobs that are not due yet. Those that were tried are retryable, unless a step has
@@ -45,10 +45,11 @@ later as materialized (
     count(*) filter (where j.is_waiting) as waiting
   from (
     select j.was_tried, j.is_waiting
-    from interest s
+    from wanted s
     cross join generate_series(1, 4) p(priority)
     cross join lateral (
       select j.attempt > 0 or j.last_error is not null as was_tried,
+        -- The first condition is evaluated once, and spares all probes if no job has steps.
         (select max(x.job_id) from {schema}.job_step x) is not null
           and {is_suspended(job => j)} as is_waiting
       from {schema}.job j
@@ -67,10 +68,11 @@ started as materialized (
     count(*) filter (
       where r.due_at <= {now} and r.subscription_id in (select id from startable)) as due
   from running r
-  where r.subscription_id in (select id from interest)
+  where r.subscription_id in (select id from wanted)
 ),
 
--- The due jobs that wait, counted from the index alone.
+-- The pending jobs that are due, counted from the index alone. That has the running jobs too, which
+-- are subtracted.
 indexed as materialized (
   select count(*) - (select due from started) as jobs
   from (
@@ -86,11 +88,12 @@ indexed as materialized (
     limit (select :count_max + 1 + due from started)) j
 )
 
-select *, case when state = 'scheduled' then (select waiting from later) end as waiting,
+select *,
+  case when state = 'scheduled' then (select waiting from later) end as waiting,
   case when state = 'discarded' then (
     select count(*)
     from (
-      select from interest s
+      select from wanted s
       cross join lateral (
         select from {schema}.job_discarded h
         where h.subscription_id between s.id and s.id and {has_failed(job => h)}
@@ -99,9 +102,11 @@ select *, case when state = 'scheduled' then (select waiting from later) end as 
       limit :count_max + 1) h)
   end as failed
 from (
+  -- The count from the index serves if `job_countable` finds it exact, or if it is a lower bound
+  -- that exceeds the limit already. Otherwise the rows are read.
   select 'pending' as state,
     case
-      when b.is_exact or b.is_bound and indexed.jobs > :count_max then indexed.jobs
+      when b.is_exact or (b.is_bound and indexed.jobs > :count_max) then indexed.jobs
       else (
         select c.jobs
         from (
@@ -132,11 +137,11 @@ from (
       table => {schema}.job_history,
       which => j.state = 'completed' order by j.id desc,
       rows_max => (select :scan_max),
-      only => j.subscription_id in (select id from interest))}) c
+      only => j.subscription_id in (select id from wanted))}) c
   union all
   select 'discarded', count(*), false
   from (
-    select from interest s
+    select from wanted s
     cross join lateral (
       select from {schema}.job_discarded h
       -- Compares with a range, so that only job_discarded_of_subscription has this order.
@@ -147,7 +152,7 @@ from (
   union all
   select 'cancelled',
     count(*) filter (
-      where h.state = 'cancelled' and h.subscription_id in (select id from interest)),
+      where h.state = 'cancelled' and h.subscription_id in (select id from wanted)),
     count(*) = :scan_max
   from (
     select h.state, h.subscription_id

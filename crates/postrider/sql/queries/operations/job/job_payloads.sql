@@ -1,7 +1,12 @@
--- Reads every JSON document that the errors and results of jobs could quote: their payloads, the
--- events that they have waited for, their results and logs. Also lists their neighbours, the other
--- jobs of the calls in which they failed, and their descendants. `is_complete` is false if
--- something that they could quote is unknown.
+-- Reads what redaction needs: every JSON document that the errors and results of some jobs could
+-- quote. Those are their payloads, the events that have ended their waits, their results and their
+-- logs.
+--
+-- An error may also quote the documents of other jobs, whose ids are returned too. A job's
+-- *neighbours* are the other jobs of the calls in which it failed. Its *descendants* are its
+-- children, and theirs.
+--
+-- `is_complete` is false if something that a job could quote is unknown.
 --
 -- Parameters:
 --   :ids             bigint[]  the jobs
@@ -12,88 +17,101 @@
 -- job_attempt_of_job, one probe per job; a_group_name_is_unique and a_job_joins_a_group_once.
 --
 -- No row for a job of which a payload, step or log is too large, not JSON, or gone.
-select w.id, w.arguments, e.data, coalesce(e.headers, w.headers) as headers,
+select j.id, j.arguments, e.data, coalesce(e.headers, j.headers) as headers,
+
+  -- The documents of its waits, steps and log.
   array(
     select s.output -> 'data'
     from {schema}.job_step s
-    where s.job_id = w.id and {has_heard_event(step => s)}) as data_of_waits,
+    where s.job_id = j.id and {has_heard_event(step => s)}) as data_of_waits,
   array(
     select s.output -> 'headers'
     from {schema}.job_step s
-    where s.job_id = w.id and {has_heard_event(step => s)}) as headers_of_waits,
+    where s.job_id = j.id and {has_heard_event(step => s)}) as headers_of_waits,
   array(
     select s.output
     from {schema}.job_step s
-    where s.job_id = w.id
+    where s.job_id = j.id
       and s.name <> ''
       and not {has_heard_event(step => s)})
   -- A log's lines have no fields, but may quote those of its other values.
   || array(
     select l.data
     from {schema}.log_entry l
-    where l.job_id = w.id and jsonb_typeof(l.data) in ('object', 'array')) as of_steps,
-  (select s.output from {schema}.job_step s where s.job_id = w.id and s.name = '') as progress,
-  case when not o.is_large then w.output end as output,
-  n.neighbours,
-  coalesce(d.ids, '{}') as descendants,
-  (o.is_large
-    or cardinality(n.neighbours) > :neighbours_max
-    or cardinality(d.ids) > :neighbours_max
-    or d.has_lost_one
+    where l.job_id = j.id and jsonb_typeof(l.data) in ('object', 'array')) as of_steps,
+  (select s.output from {schema}.job_step s where s.job_id = j.id and s.name = '') as progress,
+  case when not output_size.is_large then j.output end as output,
+
+  nearby.neighbours,
+  coalesce(offspring.ids, '{}') as descendants,
+
+  -- Each of these is a reason why something is unknown.
+  (output_size.is_large
+    or cardinality(nearby.neighbours) > :neighbours_max
+    or cardinality(offspring.ids) > :neighbours_max
+    or offspring.has_lost_one
     or e.headers ? 'postrider-erased'
-    or a.has_forgotten_steps
+    or tried.has_forgotten_steps
     -- A sink that is unreachable gives one error to all jobs of its call, and lists no neighbours.
-    or a.was_unreached
-    or a.attempts > 1000
+    or tried.was_unreached
+    or tried.attempts > 1000
     -- The attempt that would name the neighbours has expired, or stayed behind in a move.
-    or w.attempt > 0 and w.last_error is not null and a.attempts = 0
-    -- Nothing records with which others a job of a batch succeeded, or failed under an older
-    -- program.
-    or (select u.batch_max from {schema}.subscription u where u.id = w.subscription_id) is not null
-      and (a.has_unlisted_failure
-        or w.output is not null
+    or (j.attempt > 0 and j.last_error is not null and tried.attempts = 0)
+    -- With batches, nothing lists the neighbours of a successful call, or of a call that failed
+    -- under an older release.
+    or ((select u.batch_max from {schema}.subscription u where u.id = j.subscription_id) is not null
+      and (tried.has_unlisted_failure
+        or j.output is not null
         or (
           select true
           from {schema}.job_step s
-          where s.job_id = w.id and (s.name <> '' or s.output is not null)
-          limit 1)))
+          where s.job_id = j.id and (s.name <> '' or s.output is not null)
+          limit 1))))
     is not true as is_complete
 from (select distinct unnest(:ids) as id) asked
-cross join lateral {find_job(id => asked.id)} w
-left join {schema}.event_at(w.event_seq, w.event_occurred_at) e on true
+cross join lateral {find_job(id => asked.id)} j
+left join {schema}.event_at(j.event_seq, j.event_occurred_at) e on true
+
+-- Whether the job's output is too large.
 cross join lateral (
   select case
-    when pg_column_size(w.output) > :bytes_max then true
-    else octet_length(w.output::text) > :bytes_max
-  end is true) o(is_large)
+    when pg_column_size(j.output) > :bytes_max then true
+    else octet_length(j.output::text) > :bytes_max
+  end is true) output_size(is_large)
+
+-- What its first 1,000 attempts report. `calls` has the neighbours in each call.
 cross join lateral (
   select count(*) as attempts,
-    bool_or(t.report ? 'forgotten_steps') as has_forgotten_steps,
-    bool_or(t.outcome in ('retry', 'discarded') and t.report -> 'neighbours' is null)
+    bool_or(a.report ? 'forgotten_steps') as has_forgotten_steps,
+    bool_or(a.outcome in ('retry', 'discarded') and a.report -> 'neighbours' is null)
       as has_unlisted_failure,
-    bool_or(t.outcome = 'snoozed' and t.error is not null
-      and coalesce(t.report - 'steps' - 'passed_by' - 'unfinished', '{}') = '{}') as was_unreached,
-    array_agg(distinct t.report -> 'neighbours') filter (where t.report ? 'neighbours') as calls
-  from (select * from {schema}.job_attempt t where t.job_id = w.id limit 1001) t) a
+    bool_or(a.outcome = 'snoozed' and a.error is not null
+      and coalesce(a.report - 'steps' - 'passed_by' - 'unfinished', '{}') = '{}') as was_unreached,
+    array_agg(distinct a.report -> 'neighbours') filter (where a.report ? 'neighbours') as calls
+  from (select * from {schema}.job_attempt a where a.job_id = j.id limit 1001) a) tried
+
+-- Its neighbours. A report lists them as ranges of ids, each with its first and its last.
 cross join lateral (
   select array(
-    select i
+    select neighbour_id
     from (
-      select generate_series((run ->> 0)::bigint, (run ->> 1)::bigint) as i
-      from unnest(a.calls) runs
-      cross join jsonb_array_elements(runs) run) listed
-    where i <> w.id
-    limit :neighbours_max + 1)) n(neighbours)
+      select generate_series((id_range ->> 0)::bigint, (id_range ->> 1)::bigint) as neighbour_id
+      from unnest(tried.calls) id_ranges
+      cross join jsonb_array_elements(id_ranges) id_range) listed
+    where neighbour_id <> j.id
+    limit :neighbours_max + 1)) nearby(neighbours)
+
+-- Its descendants, and whether one of them was erased.
 cross join lateral (
   with recursive family(id, is_lost) as (
-    select w.id, false
+    select j.id, false
     union all
     select c.*
     from family f
     cross join lateral (
       -- A child that has ended without an output or an error was erased.
       select m.job_id, m.output is null and coalesce(m.error, '[erased]') = '[erased]'
-        and (select true from {schema}.job j where j.id = m.job_id) is null
+        and (select true from {schema}.job unfinished where unfinished.id = m.job_id) is null
       from {schema}.job_step s
       cross join lateral (
         select m.*
@@ -105,23 +123,27 @@ cross join lateral (
       limit :neighbours_max + 1) c
   )
   select array_agg(f.id) as ids, bool_or(f.is_lost) as has_lost_one
-  from (select * from family where id <> w.id limit :neighbours_max + 1) f) d
-where (w.event_seq is null or e.seq is not null and e.body is null)
+  from (select * from family where id <> j.id limit :neighbours_max + 1) f) offspring
+
+-- The job's event, if it has one, still exists and is JSON.
+where (j.event_seq is null or (e.seq is not null and e.body is null))
+  -- Its steps are small enough, and the events of its waits are JSON and not erased.
   and (
     select sum(s.bytes) > :bytes_max
       or bool_or({has_heard_event(step => s)}
         and (s.output ? 'body' or s.output -> 'headers' ? 'postrider-erased'))
     from {schema}.job_step s
-    where s.job_id = w.id) is not true
+    where s.job_id = j.id) is not true
+  -- Its log is small enough.
   and (
     select l.bytes_so_far > :bytes_max
     from {schema}.log_entry l
-    where l.job_id = w.id
+    where l.job_id = j.id
     order by l.number desc limit 1) is not true
-  -- Checks the stored size first because it is cheap to know, and then the text, because the stored
-  -- value may be compressed.
+  -- Its payload is small enough. The stored size is checked first because it is cheap to know, and
+  -- then the text, because the stored value may be compressed.
   and case
-    when coalesce(pg_column_size(w.arguments), 0)
+    when coalesce(pg_column_size(j.arguments), 0)
       + coalesce(pg_column_size(e.data), 0) <= :bytes_max
-      then octet_length(concat(w.arguments, e.data)) <= :bytes_max
+      then octet_length(concat(j.arguments, e.data)) <= :bytes_max
   end

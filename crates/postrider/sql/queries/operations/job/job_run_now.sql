@@ -19,8 +19,8 @@ made_due as (
   returning k.was_due, j.subscription_id, j.lane_id
 ),
 
--- Calls the job's lane, so that it gets a turn.
-called as (
+-- Wakes the job's lane, so that it gets a turn.
+woken as (
   {call_lanes(jobs => made_due, due_at => {now})}
 )
 

@@ -22,6 +22,8 @@ with finished as materialized (
   limit 1
 )
 
+-- The highest of four bounds: for the rows of the history and of `job`, and for the jobs in the
+-- batches of each. `generate_series` repeats a batch's row once for each of its jobs.
 select greatest(
   (select id from finished),
   (select j.id

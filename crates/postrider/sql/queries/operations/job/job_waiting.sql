@@ -19,12 +19,16 @@ busy as materialized (
   group by s.queue
 )
 
-select w.id, {now} as now, j.due_at,
+select asked.id, {now} as now, j.due_at,
   j.attempt > 0 or j.last_error is not null as was_tried,
   j.unreached_since is not null as is_unreached,
+
+  -- The job's subscription and queue.
   s.name as subscription,
   coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
-  s.queue, s.lane_by, s.deleted_at is not null as is_deleted, s.paused_at is not null as is_paused,
+  s.queue, s.lane_by,
+  s.deleted_at is not null as is_deleted,
+  s.paused_at is not null as is_paused,
   q.paused_at is not null as is_queue_paused,
   (select r.id
    from {schema}.replay r
@@ -44,29 +48,43 @@ select w.id, {now} as now, j.due_at,
       and q.running_max <= (select b.jobs from busy b where b.queue = s.queue)
       then q.running_max
   end as full_queue,
+
+  -- Its lane.
   case when l.is_full then coalesce(l.running_max, s.lane_running_max) end as full_lane,
-  h.held::text as held,
-  nullif(h.held_until, 'infinity') as held_until,
-  nullif(h.held_job_id, w.id) as held_by, l.token_at, x.name as step, x.type as awaited_type,
-  x.due_at as deadline, x.kind as step_kind,
-  case when x.name is not null then (
-    select jsonb_agg(o order by o.name)
+  key_lane.held::text as held,
+  nullif(key_lane.held_until, 'infinity') as held_until,
+  nullif(key_lane.held_job_id, asked.id) as held_by,
+  l.token_at,
+
+  -- The step that has suspended it, up to three other open waits, and the difference of a held job.
+  wait.name as step,
+  wait.type as awaited_type,
+  wait.due_at as deadline,
+  wait.kind as step_kind,
+  case when wait.name is not null then (
+    select jsonb_agg(other_wait order by other_wait.name)
     from (
-      select o.name, o.kind, o.type as awaited_type
-      from {schema}.job_step o
-      where o.job_id = j.id
-        and o.name not in ('', x.name)
-        and o.finished_at is null
-        and o.kind is distinct from 'failure'
+      select other_wait.name, other_wait.kind, other_wait.type as awaited_type
+      from {schema}.job_step other_wait
+      where other_wait.job_id = j.id
+        and other_wait.name not in ('', wait.name)
+        and other_wait.finished_at is null
+        and other_wait.kind is distinct from 'failure'
         -- A wait that its handler has given up hears no events.
-        and (o.type is null or o.subject_hash is not null or o.kind = 'children')
-      order by o.type is null, o.name limit 3) o)
+        and (other_wait.type is null
+          or other_wait.subject_hash is not null
+          or other_wait.kind = 'children')
+      order by other_wait.type is null, other_wait.name limit 3) other_wait)
   end as other_steps,
   (select k.hold from {schema}.job_step k where k.job_id = j.id and k.name = '') as difference,
-  j.behind_job_id as predecessor, j.due_at = {unjudged_due_at} as is_unjudged,
+
+  -- Its order. `head` is the first job of its key or lane, unless that is the job itself.
+  j.behind_job_id as predecessor,
+  j.due_at = {unjudged_due_at} as is_unjudged,
   coalesce(j.lane_id = {schema}.shared_lane(j.subscription_id), false) as is_in_shared_lane,
   case
-    when j.lane_id = {schema}.shared_lane(j.subscription_id) then {schema}.first_job_of_key(j, w.id)
+    when j.lane_id = {schema}.shared_lane(j.subscription_id)
+      then {schema}.first_job_of_key(j, asked.id)
     when j.place is not null
       then nullif(
         (select h.id
@@ -76,30 +94,32 @@ select w.id, {now} as now, j.due_at,
          limit 1),
         j.id)
   end as head
-from unnest(:ids::bigint[]) w(id)
-cross join {schema}.unfinished_row_of(w.id) r(id)
+from unnest(:ids::bigint[]) asked(id)
+-- The row of a job in a batch has the id of another job.
+cross join {schema}.unfinished_row_of(asked.id) its_row(id)
 cross join lateral (
   select *
   from {schema}.job j
-  where j.id = r.id and j.state = 'pending'
+  where j.id = its_row.id and j.state = 'pending'
   limit 1) j
 join {schema}.subscription s on s.id = j.subscription_id
 left join {schema}.queue q on q.name = s.queue collate "C"
 left join lateral (select * from {schema}.lane l where l.id = j.lane_id limit 1) l on true
--- A hold is on the lane of the key, which a job of a batch may not have reached yet.
+-- A held key is marked in the key's own lane, which a job of a batch may not have reached yet.
 left join lateral (
   select *
   from {schema}.lane h
   where h.id = (
     select case when s.batch_max is not null and s.lane_by = 'key'
-      then {schema}.key_lane_of_job(j, w.id) else j.lane_id end)
-  limit 1) h on true
+      then {schema}.key_lane_of_job(j, asked.id) else j.lane_id end)
+  limit 1) key_lane on true
+-- The open wait whose deadline is the job's due time.
 left join lateral (
-  select x.name, x.type, x.due_at, x.kind
-  from {schema}.job_step x
-  where x.job_id = j.id
-    and x.finished_at is null
-    and x.kind is distinct from 'failure'
-    and x.due_at <= j.due_at + interval '1 second'
-  order by x.due_at desc
-  limit 1) x on true
+  select wait.name, wait.type, wait.due_at, wait.kind
+  from {schema}.job_step wait
+  where wait.job_id = j.id
+    and wait.finished_at is null
+    and wait.kind is distinct from 'failure'
+    and wait.due_at <= j.due_at + interval '1 second'
+  order by wait.due_at desc
+  limit 1) wait on true

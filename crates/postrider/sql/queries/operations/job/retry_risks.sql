@@ -1,5 +1,5 @@
--- Counts the jobs whose discard or cancel event has been recorded, those whose parent has moved on,
--- and the `end_risks`.
+-- Counts what an operator should know before retrying some jobs by id. The columns are those of
+-- `bulk_retry_risks`, which describes them. Those that concern only a selection are constants here.
 --
 -- Parameters:
 --   :ids  bigint[]  the jobs

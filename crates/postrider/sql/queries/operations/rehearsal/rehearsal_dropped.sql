@@ -1,7 +1,7 @@
--- Lists what earlier versions of an app declare, and a rehearsed one does not.
+-- Lists the objects that earlier app versions declare, and that the rehearsed app version does not.
 --
 -- Parameters:
---   :name     text    null for an app without one
+--   :name     text    the app's name, or null if it has none
 --   :objects  text[]  the stored ones among its declarations, as `declarable_objects` names them
 --
 -- The tables are small.

@@ -9,15 +9,25 @@
 --
 -- No row: the wait is gone.
 select jsonb_build_object(
-  'id', gen_random_uuid(), 'seq', 0, 'type', t.type, 'subject', s.subject, 'key', s.subject,
-  'tenant', s.tenant, 'occurred_at', now(), 'headers', '{}'::jsonb,
+  'id', gen_random_uuid(),
+  'seq', 0,
+  'type', awaited.type,
+  'subject', s.subject,
+  'key', s.subject,
+  'tenant', s.tenant,
+  'occurred_at', now(),
+  'headers', '{}'::jsonb,
   'data', coalesce((
     select e.data
     from (
-      select n.type, n.tenant, n.data from {schema}.event n
-      where n.occurred_at > now() - interval '7 days' order by n.seq desc limit 10000) e
-    where e.type = t.type and e.tenant = s.tenant and jsonb_typeof(e.data) <> 'null'
+      select recent.type, recent.tenant, recent.data
+      from {schema}.event recent
+      where recent.occurred_at > now() - interval '7 days'
+      order by recent.seq desc
+      limit 10000) e
+    where e.type = awaited.type and e.tenant = s.tenant and jsonb_typeof(e.data) <> 'null'
     limit 1), '{}'))::text as event
 from {schema}.job_step s
-cross join split_part(s.type, ', ', 1) t(type)
+-- A wait for several types lists them all in `type`. The event gets the first.
+cross join split_part(s.type, ', ', 1) awaited(type)
 where s.job_id = :id and s.name = :name

@@ -1,7 +1,7 @@
 -- Reads the next schedules of a job kind.
 --
 -- Parameters:
---   :names     text[]  all that the kind has had
+--   :names     text[]  the kind's name, and its former names
 --   :after_id  bigint
 --
 -- Index: schedule_pkey, a range. No row: there are no more.

@@ -1,4 +1,4 @@
--- Reserves an idempotency key, waiting for any uncommitted transaction that holds it.
+-- Reserves an idempotency key, waiting for any uncommitted transaction that has reserved it.
 --
 -- Parameters:
 --   :key_hash      bytea

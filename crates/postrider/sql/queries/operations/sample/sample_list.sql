@@ -1,4 +1,4 @@
--- The last sample of each step, in order.
+-- The last sample in each interval of `:step_us`, in order.
 --
 -- Parameters:
 --   :since    timestamptz

@@ -7,6 +7,7 @@
 with gone as (
   delete from {schema}.subscription_sample s
   where s.ctid = any(
+    -- Samples of that age have been merged into steps of 90 minutes.
     array(
       select o.ctid
       from {schema}.subscription_sample o

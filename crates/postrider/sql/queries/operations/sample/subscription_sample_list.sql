@@ -1,9 +1,10 @@
--- A subscription's figures for each step up to the current one, in order. What is unknown is null.
+-- A subscription's figures for the last `:steps` intervals of time, the current one included, in
+-- order. An unknown figure is null. `seconds` is the part of an interval that its counts cover.
 --
 -- Parameters:
 --   :name      text    of the subscription
---   :steps     bigint  their number
---   :step_us   bigint
+--   :steps     bigint  the number of intervals
+--   :step_us   bigint  the length of each
 --   :delay_us  bigint  how late counts arrive on average
 --
 -- Index: subscription_sample_pkey, two ranges. No row: not found.
@@ -14,7 +15,7 @@ with asked as materialized (
   where s.name = :name and s.deleted_at is null
 ),
 
--- The sums of each step. A row of subscription 0 marks a time at which lags were measured.
+-- The sums of each interval. A row of subscription 0 marks a time at which lags were measured.
 summed as materialized (
   select date_bin(a.step, s.at, 'epoch') as at,
     bool_or(s.subscription_id = 0) as has_lag,
@@ -31,12 +32,12 @@ summed as materialized (
   group by 1
 )
 
-select g.at,
+select slot.at,
   greatest(
     0,
     extract(
-      epoch from least(g.at + a.step, a.now - :delay_us * interval '1 microsecond')
-      - greatest(g.at, a.created_at)))::float8 as seconds,
+      epoch from least(slot.at + a.step, a.now - :delay_us * interval '1 microsecond')
+      - greatest(slot.at, a.created_at)))::float8 as seconds,
   case when not s.is_partial then s.completed::bigint end as completed,
   case when not s.is_partial then s.failed::bigint end as failed,
   case when not s.is_partial then s.discarded::bigint end as discarded,
@@ -44,6 +45,6 @@ select g.at,
   case when s.timed > 0 then s.longest_us::float8 / 1000 end as longest_ms,
   case when s.has_lag then s.lag_ms end as lag_ms
 from asked a
-cross join generate_series(a.since, a.now, a.step) g(at)
-left join summed s on s.at = g.at
-order by g.at
+cross join generate_series(a.since, a.now, a.step) slot(at)
+left join summed s on s.at = slot.at
+order by slot.at

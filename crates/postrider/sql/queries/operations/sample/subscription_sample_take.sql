@@ -37,6 +37,7 @@ measured as materialized (
   where s.deleted_at is null
 )
 
+-- A lag of 0 gets no row. Instead, the row of subscription 0 marks the minute as measured.
 insert into {schema}.subscription_sample as s (subscription_id, at, lag_ms)
 select 0, m.at, 0
 from moment m

@@ -14,6 +14,7 @@ with bound as materialized (
   where pg_try_advisory_xact_lock(hashtextextended({schema_literal} || '.subscription_sample', 11))
 ),
 
+-- Deletes the samples to merge. `merged` is the length in minutes of the sample that replaces each.
 gone as (
   delete from {schema}.subscription_sample s
   where s.ctid = any(array(

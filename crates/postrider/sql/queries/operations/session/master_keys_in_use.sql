@@ -28,6 +28,7 @@ select array(select distinct unnest(master_key_ids) from engine order by 1) as o
     select s.key_id
     from {schema}.source s
     union
+    -- An encrypted setting of a sink starts with `sealed:` and the eight digits of the key's id.
     select substring(v.value from 8 for 8)
     from {schema}.subscription s
     cross join jsonb_each_text(s.settings) v

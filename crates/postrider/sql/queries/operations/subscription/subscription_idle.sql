@@ -4,7 +4,7 @@
 --
 -- Parameters:
 --   :names        text[]   the subscriptions and kinds
---   :counts_owed  boolean  whether owed events, calls to waits and replays count as work
+--   :counts_owed  boolean  whether owed events, wake-ups of waits and replays count as work
 --
 -- Always one row.
 with own as materialized (
@@ -19,6 +19,7 @@ with own as materialized (
   where (s.name = any(:names) or s.former_names && :names) and s.deleted_at is null
 )
 
+-- No event awaits its first fan-out.
 select not (:counts_owed
     and exists (
       select from {schema}.owed o
@@ -27,9 +28,13 @@ select not (:counts_owed
   and not (:counts_owed
     and exists (
       select from {schema}.fanout_failure f where f.last_error is null and not f.is_behind))
+
+  -- No event awaits its listing, no group is being cancelled, and no wait has a wake-up.
   and not exists (select from {schema}.wait_feed)
   and not exists (select from {schema}.job_group g where g.cancel_from is not null)
   and not (:counts_owed and exists (select from {schema}.wait_call))
+
+  -- No closed group is about to finish.
   and not exists (
     select from {schema}.job_group g
     where g.finished_at is null
@@ -38,23 +43,26 @@ select not (:counts_owed
         select from {schema}.group_member m
         join {schema}.job j on j.id = m.job_id
         where m.group_id = g.id))
+
+  -- None of the subscriptions has a job that runs or is due, a lane that is busy or due, or a
+  -- replay.
   and not exists (
     select from own s
     where exists (
         select from {schema}.job j
         where j.subscription_id = s.id
-          and (j.state = 'running' or s.is_active and not s.has_lanes and j.due_at <= s.now))
+          and (j.state = 'running' or (s.is_active and not s.has_lanes and j.due_at <= s.now)))
       or exists (
         select from {schema}.lane l
         where l.subscription_id = s.id
-          and (l.running <> '{}' or s.is_active and l.turn_at <= s.now))
-      or s.is_active
+          and (l.running <> '{}' or (s.is_active and l.turn_at <= s.now)))
+      or (s.is_active
         and exists (
           select from {schema}.lane_call c
-          where c.subscription_id = s.id and c.due_at <= s.now)
-      or :counts_owed
+          where c.subscription_id = s.id and c.due_at <= s.now))
+      or (:counts_owed
         and exists (
           select from {schema}.replay r
           where r.subscription_id = s.id
             and r.finished_at is null
-            and r.paused_at is null)) as is_idle
+            and r.paused_at is null))) as is_idle

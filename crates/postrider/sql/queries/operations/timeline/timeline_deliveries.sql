@@ -1,5 +1,7 @@
--- The jobs that deliver some events: those of their fan-outs and replays, and their webhooks. Only
--- its endpoint leads to a webhook, so the candidates are those of `trail_endpoints`.
+-- The jobs that deliver some events: those of their fan-outs and replays, and their webhooks.
+--
+-- No index finds a webhook's job by its event alone. So this tries the endpoints that may have got
+-- the event, as `trail_endpoints` does. `has_untried_endpoints` says that the tenant has more.
 --
 -- Parameters:
 --   :seqs            bigint[]
@@ -16,7 +18,7 @@ with kind as materialized (
   where s.name = 'webhook.delivery'
 )
 
-select wanted.seq, d.job_id, e.has_untried_endpoints
+select wanted.seq, delivery.job_id, e.has_untried_endpoints
 from unnest(:seqs, :times) wanted(seq, occurred_at)
 cross join lateral (
   select v.tenant, v.type,
@@ -34,7 +36,9 @@ cross join lateral (
   where r.event_seq = wanted.seq
   union all
   select sent.id
-  from kind k
+  from kind webhooks
+  -- The tenant's endpoints: those with a matching glob, the newest, and those deleted since the
+  -- event.
   cross join (
     (select g.endpoint_id::text as key
      from {schema}.endpoint_type m
@@ -53,10 +57,12 @@ cross join lateral (
        and h.settings ->> 'tenant' = e.tenant
        and h.replaced_at > wanted.occurred_at
      order by h.replaced_at limit :endpoints_max)) candidate
+  -- The key of a webhook's job is the id of its endpoint.
   cross join lateral (
     select j.id
     from {schema}.job j
-    where j.lane_id = {schema}.lane_of(k.id, k.lane_by, e.tenant, candidate.key, false)
+    where j.lane_id
+        = {schema}.lane_of(webhooks.id, webhooks.lane_by, e.tenant, candidate.key, false)
       and j.event_seq = wanted.seq
       and j.key = candidate.key
     union all
@@ -64,6 +70,6 @@ cross join lateral (
     from {schema}.job_history h
     where h.key = candidate.key
       and h.event_seq = wanted.seq
-      and h.subscription_id = k.id offset 0) sent
-  limit :deliveries_max) d
-where d.job_id is not null
+      and h.subscription_id = webhooks.id offset 0) sent
+  limit :deliveries_max) delivery
+where delivery.job_id is not null

@@ -9,7 +9,9 @@
 --
 -- Index: the optional event_of_subject, or else event_is_one of each partition, backwards. Always a
 -- row: its `seq` is null if no event was found, and `down_to` if the scan was not cut short.
-with search as materialized (
+with
+-- The oldest event that the search may read.
+search as materialized (
   select i.is_indexed, oldest.seq as down_to, oldest.occurred_at as looked_back_to
   from (select {has_valid_index(name => 'event_of_subject')} as is_indexed offset 0) i
   left join lateral (
@@ -42,7 +44,8 @@ select s.is_indexed, s.down_to, s.looked_back_to, e.seq, e.occurred_at, e.tenant
    from {schema}.watch w
    where w.type = e.type
    order by w.id limit 1) as watched_table,
-  -- Only a watch's own words, because the caller may not be allowed to read the data.
+  -- Returns only the four values that a watch writes, because the caller may not be allowed to read
+  -- the event's data.
   (select o.op
    from {schema}.watch w, unnest('{created,updated,deleted,snapshot}'::text[]) o(op)
    where w.type = e.type and o.op = e.data ->> 'op'

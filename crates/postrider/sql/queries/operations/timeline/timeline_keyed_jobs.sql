@@ -24,6 +24,7 @@ select (select count(*) from keyed) = :scan_max as is_cut,
   array(
     select k.id
     from (select id from keyed where id < :before order by id desc offset 0) k
+    -- The job is not a child of a parent with the same key or subject.
     where (
       select :key = case
         when parent.event_seq is null then parent.key

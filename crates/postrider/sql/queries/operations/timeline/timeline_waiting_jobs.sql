@@ -9,7 +9,10 @@
 --
 -- Index: the optional job_step_of_subject, or else a_step_is_stored_once, backwards. Always one
 -- row: its `down_to` is null if the scan was not cut short.
-with search as materialized (
+with
+-- The lowest job id that the search may read. With the index, it needs a bound only if it skips the
+-- steps of other tenants.
+search as materialized (
   select i.is_indexed,
     case
       when not i.is_indexed then (

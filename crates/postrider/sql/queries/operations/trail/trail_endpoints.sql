@@ -12,7 +12,7 @@
 -- Indexes: event_is_one, an_endpoint_has_a_glob_once, endpoint_of_tenant, routing_history_deleted,
 -- routing_history_of_row, job_of_endpoint, job_history_of_endpoint.
 -- No row: there are no endpoints.
-with fact as materialized (
+with the_event as materialized (
   select * from {schema}.event_at(:seq, :occurred_at) e
 ),
 
@@ -30,37 +30,43 @@ candidate as (
   union
   (select g.endpoint_id
    from {schema}.endpoint_type m
-   join {schema}.endpoint_glob g on g.tenant = (select tenant from fact) and g.glob = m.glob
-   where :endpoint_id is null and m.type = (select type from fact)
+   join {schema}.endpoint_glob g on g.tenant = (select tenant from the_event) and g.glob = m.glob
+   where :endpoint_id is null and m.type = (select type from the_event)
    limit :candidates_max)
   union
   (select n.id
    from {schema}.endpoint n
-   where :endpoint_id is null and n.tenant = (select tenant from fact)
+   where :endpoint_id is null and n.tenant = (select tenant from the_event)
    order by n.id desc limit :candidates_max)
   union
   (select h.key::bigint
    from {schema}.routing_history h
    where :endpoint_id is null
      and h.is_deleted
-     and h.settings ->> 'tenant' = (select tenant from fact)
+     and h.settings ->> 'tenant' = (select tenant from the_event)
      and h.replaced_at > :settings_at
    order by h.replaced_at limit :candidates_max)
 ),
 
 -- Each candidate's settings at that time, whether they match the event, and its newest job for it.
 described as materialized (
-  select c.id, n.url, d.job_id, w.globs, w.tenant, w.filter, w.disabled_reason,
-    coalesce(w.created_at > :settings_at, false) as is_later,
+  select c.id, n.url, delivery.job_id,
+    config.globs, config.tenant, config.filter, config.disabled_reason,
+    coalesce(config.created_at > :settings_at, false) as is_later,
     h.settings is not null as has_changed,
-    m.matches_type, m.matches_subject,
+    fit.matches_type, fit.matches_subject,
+    -- The filter matters only if nothing else explains why there is no job.
     case
-      when d.job_id is null and w.tenant = e.tenant and m.matches_type and m.matches_subject
-        then w.filter::jsonpath
+      when delivery.job_id is null
+        and config.tenant = e.tenant
+        and fit.matches_type
+        and fit.matches_subject
+        then config.filter::jsonpath
     end as deciding_filter
-  from fact e
+  from the_event e
   cross join candidate c
   left join {schema}.endpoint n on n.id = c.id
+  -- The settings that were replaced first after that time. Without any, the current ones apply.
   left join lateral (
     select h.settings
     from {schema}.routing_history h
@@ -69,14 +75,15 @@ described as materialized (
       and h.replaced_at > :settings_at
     order by h.id limit 1) h on true
   cross join jsonb_to_record(coalesce(h.settings, to_jsonb(n)))
-    w(
+    config(
       tenant text, created_at timestamptz, globs text[], subject_patterns text[], filter text,
       disabled_reason text)
   cross join lateral (
-    select w.subject_patterns is null or e.subject like any (w.subject_patterns) as matches_subject,
+    select config.subject_patterns is null or e.subject like any (config.subject_patterns)
+        as matches_subject,
       exists (
         select from {schema}.endpoint_type m
-        where m.type = e.type and m.glob = any(w.globs)) as matches_type) m
+        where m.type = e.type and m.glob = any(config.globs)) as matches_type) fit
   cross join lateral (
     select max(j.id) as job_id
     from kind k
@@ -91,8 +98,8 @@ described as materialized (
       from {schema}.job_history f
       where f.key = c.id::text
         and f.event_seq = :seq
-        and f.subscription_id = k.id offset 0) j) d
-  where w.tenant is not null
+        and f.subscription_id = k.id offset 0) j) delivery
+  where config.tenant is not null
 ),
 
 filtered as materialized (
@@ -104,7 +111,7 @@ filtered as materialized (
       when pg_column_size(e.data) <= 65536 then e.data
       else {schema}.data_for_filters(e.data, array(select d.deciding_filter from described d))
     end)} as event
-  from fact e
+  from the_event e
 )
 
 select d.id, d.url, d.job_id, d.globs, d.tenant, d.filter, d.disabled_reason, d.is_later,

@@ -1,4 +1,5 @@
--- The circumstances of an event's fan-out, or the current ones if it is still to come.
+-- How events of a type were routed at an event's fan-out, or how they are routed now if that
+-- fan-out is still to come.
 --
 -- Parameters:
 --   :event_type       text

@@ -10,15 +10,16 @@
 -- No row: there are no subscriptions.
 select s.name,
   s.deleted_at is not null as is_deleted,
-  u.job_id, u.coalesced_into, u.replay_id,
+  got.job_id, got.coalesced_into, got.replay_id,
   coalesce(s.created_routing_version > :routing_version, false) as is_later,
   h.settings is not null as has_changed,
-  w.globs, w.tenant, w.filter, w.sink
+  config.globs, config.tenant, config.filter, config.sink
 from {schema}.subscription s
+-- The jobs that the event's fan-out and its replays have created.
 left join (
-  select u.*, null::bigint as replay_id
+  select got.*, null::bigint as replay_id
   from {schema}.fanout f
-  cross join unnest(f.subscription_ids, f.job_ids, f.coalesced_into) u(id, job_id, coalesced_into)
+  cross join unnest(f.subscription_ids, f.job_ids, f.coalesced_into) got(id, job_id, coalesced_into)
   where f.seq = :seq
     and f.occurred_at = :occurred_at
     and f.routing_version = :routing_version
@@ -27,8 +28,9 @@ left join (
   from {schema}.replay_job m
   -- `+ 0` rules out the index on replay_id.
   join {schema}.replay r on r.id = m.replay_id + 0
-  where m.event_seq = :seq) u
-  on u.id = s.id
+  where m.event_seq = :seq) got
+  on got.id = s.id
+-- The settings that were replaced first after the fan-out. Without any, the current ones apply.
 left join lateral (
   select h.settings
   from {schema}.routing_history h
@@ -40,8 +42,8 @@ left join lateral (
 cross join jsonb_to_record(coalesce(
   h.settings,
   jsonb_build_object('globs', s.globs, 'tenant', s.tenant, 'filter', s.filter, 'sink', s.sink)))
-  w(globs text[], tenant text, filter text, sink text)
+  config(globs text[], tenant text, filter text, sink text)
 where s.source = 'events'
   and s.name <> 'webhook.fanout'
-  and (s.deleted_at is null or u.job_id is not null)
-order by s.name, s.id, u.job_id
+  and (s.deleted_at is null or got.job_id is not null)
+order by s.name, s.id, got.job_id

@@ -1,4 +1,4 @@
--- The holder of a panel session.
+-- Finds the token with which a panel session was opened.
 --
 -- Parameters:
 --   :hash  bytea  of the session's secret

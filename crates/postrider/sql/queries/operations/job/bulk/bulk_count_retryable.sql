@@ -9,9 +9,9 @@
 -- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
 with {selected_finished},
 
-able as materialized (
+retryable as materialized (
   {retryable_jobs(jobs => picked, error => :error, is_by_id => :is_by_id)}
 )
 
-select max(l.id) as last_id, count(*) as looked_at, (select count(*) from able) as changed
+select max(l.id) as last_id, count(*) as looked_at, (select count(*) from retryable) as changed
 from scanned l

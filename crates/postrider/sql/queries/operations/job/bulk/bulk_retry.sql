@@ -11,11 +11,11 @@
 -- `lanes` lists the lanes that `lanes_free` must recheck.
 with {selected_finished},
 
-able as materialized (
+retryable as materialized (
   {retryable_jobs(jobs => picked, error => :error, is_by_id => :is_by_id)}
 ),
 
-{retry_jobs(which => h.id = any(array(select id from able)))}
+{retry_jobs(which => h.id = any(array(select id from retryable)))}
 
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from retried) as changed,
   array(select distinct lane_id from retried where lane_id is not null) as lanes

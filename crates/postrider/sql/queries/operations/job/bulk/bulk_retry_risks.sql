@@ -1,12 +1,15 @@
--- Counts the selected ended jobs that a retry leaves out. Of the others, it counts those whose last
--- event has been recorded, those whose parent has moved on, and the `end_risks`.
+-- Counts what an operator should know before a bulk retry. `left_out` counts the selected jobs that
+-- the retry does not take. Of the others, it counts:
 --
--- If no state is selected, it also counts the cancelled jobs, and the scheduled ones among the
--- newest unfinished jobs, because the operator may not expect a retry to take those.
+--   discard_events, cancel_events  those whose end has been recorded as an event
+--   left_children                  the children whose parent has moved on
+--   the columns of `end_risks`
+--   risky_children                 their children, as that part describes
+--   cancelled, scheduled           if no state is selected: the jobs in these states, because the
+--                                  operator may not expect a retry to take them
 --
--- It reads the newest discarded jobs of the subscriptions with such an event or with order. If
--- there are children, it reads those of all kinds too. It also reads the newest ended jobs of any
--- subscription. `is_cut` says that an event, a parent or an order may have been missed.
+-- It reads only the newest jobs. `is_partial` says that it has reached that limit, and `is_cut`
+-- that it may therefore have missed an event, a parent or an order.
 --
 -- `job_selection` declares the parameters. Indexes: job_discarded_of_subscription, the primary keys
 -- of job and job_discarded, a_step_is_stored_once, and those of `step_of_child`.
@@ -16,6 +19,8 @@ with children as (
   select exists (select from {schema}.group_member m where m.place is not null) as exist
 ),
 
+-- The newest discarded jobs of the subscriptions where a retry can be risky: those with a discard
+-- event or with order, and all job kinds if any children exist.
 discarded as materialized (
   select h.*
   from {schema}.subscription u
@@ -31,13 +36,14 @@ discarded as materialized (
     limit :jobs_max) h
   where (u.discard_event is not null
       or u.lane_on_failure is not null
-      or u.source = 'enqueue' and (select exist from children))
+      or (u.source = 'enqueue' and (select exist from children)))
     and (:subscription is null or u.name = :subscription)
     and (:states is null or 'discarded' = any(:states))
   limit :jobs_max
 ),
 
--- No index has only the cancelled jobs, so the discarded ones count towards this limit too.
+-- The newest discarded and cancelled jobs of any subscription. No index has only the cancelled
+-- ones.
 ended as materialized (
   select h.id, h.subscription_id, h.tenant, h.state, h.ended_because, h.last_error, h.created_at
   from {schema}.job_discarded h
@@ -46,6 +52,7 @@ ended as materialized (
   limit :jobs_max
 ),
 
+-- The newest unfinished jobs, which matter only if no state is selected.
 unfinished as materialized (
   select j.id, j.subscription_id, j.tenant, j.last_error, j.created_at, j.due_at,
     {shown_state(job => j)} as shown
@@ -55,6 +62,7 @@ unfinished as materialized (
   limit :jobs_max
 ),
 
+-- The finished jobs that were read, and that the operator has selected.
 selected as materialized (
   select l.*, {is_left_out(job => l, error => :error)} as is_left_out
   from (
@@ -83,12 +91,15 @@ select
   ) as scheduled,
   :jobs_max in ((select count(*) from ended), (select count(*) from unfinished)) as is_partial,
   (select count(*) from discarded) = :jobs_max
-    or (select count(*) from ended) = :jobs_max
+    -- Unread cancelled jobs matter only if they are selected, and if their retry can be risky.
+    or ((select count(*) from ended) = :jobs_max
       and (:states is null or 'cancelled' = any(:states))
       and ((select exist from children) or exists (
-        select from {schema}.subscription u
+        select
+        from {schema}.subscription u
         where u.cancel_event is not null
-          or u.lane_on_failure is not null and (:subscription is null or u.name = :subscription)))
+          or (u.lane_on_failure is not null
+            and (:subscription is null or u.name = :subscription)))))
     as is_cut
 from selected l
 where not l.is_left_out

@@ -25,8 +25,8 @@ changed as (
   returning j.id, j.subscription_id, j.lane_id
 ),
 
--- Calls the jobs' lanes, so that their next turns follow the new due times.
-called as (
+-- Wakes the jobs' lanes, so that their next turns match the new due times.
+woken as (
   {call_lanes(jobs => changed, due_at => {now})}
 )
 
