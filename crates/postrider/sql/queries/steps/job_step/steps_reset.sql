@@ -1,8 +1,9 @@
 -- Prepares a retry from a step: deletes that step, and all steps that did not finish before it.
 -- Returns their names. The caller commits only if it has locked the pending job.
 --
--- The same transaction retries the job, which reads {schema}.job_history. That table is named in
--- this comment so that `store/admission.rs` makes the transaction wait for a slot.
+-- The same transaction retries the job, and so reads {schema}.job_history as well. This comment
+-- names that table, as a word of its own, so that `store/admission.rs` finds it and makes the
+-- transaction wait for a slot.
 --
 -- Parameters:
 --   :job_id  bigint
