@@ -6,23 +6,28 @@
 -- `citus_call`, which refuses to run anywhere but beside the tenant's shard. All of them run as the
 -- caller: Citus would open another connection, and so another transaction, for another role.
 
--- On a node: runs a call, and returns its rows. A transaction that has notified cannot be prepared.
+-- On a node: runs a call, and returns its rows as a JSON array. `call` is the text of a function
+-- call without the schema, such as `record('a.b', ...)`.
 create or replace function {schema}.citus_run(tenant text, call text, out answer jsonb)
   language plpgsql as $$
 declare
   shard bigint := {schema}.citus_shard(tenant);
 begin
   if {schema}.citus_is_coordinator() then
-    raise object_not_in_prerequisite_state
-      using message = 'Citus did not send the call to the node of its tenant',
-      hint
-        = 'Call the function in a statement of its own. If that fails too, '
-          'run `postrider citus install`.';
-  elsif not exists (select from pg_dist_placement p join pg_dist_local_group g using (groupid)
+    raise object_not_in_prerequisite_state using
+      message = 'Citus did not send the call to the node of its tenant',
+      hint = 'Call the function in a statement of its own. If that fails too, '
+        'run `postrider citus install`.';
+  elsif not exists (
+      select from pg_dist_placement p
+      join pg_dist_local_group g using (groupid)
       where p.shardid = shard) then
-    raise serialization_failure using message = 'the tenant has moved to another node',
+    raise serialization_failure using
+      message = 'the tenant has moved to another node',
       hint = 'Repeat the transaction.';
   end if;
+
+  -- Citus commits in two phases, and a transaction that has notified cannot be prepared.
   perform set_config('postrider.wake', 'off', true);
   execute format('select jsonb_agg(r) from %s.%s r', {schema_literal}, call) into answer;
 end
@@ -36,11 +41,13 @@ begin
     raise exception using errcode = 'PR002', constraint = 'PR002', column = 'tenant',
       message = 'tenant: is missing', hint = 'On Citus, pass the value of the distribution column.';
   end if;
+
   execute format('select * from %s.citus_call(%L, %L)', {schema_literal}, tenant, call) into answer;
 end
 $$;
 
--- Sends each shard its part of a batch, and returns the answer to each element.
+-- On the coordinator: sends each shard its part of a batch for `record_many` or `enqueue_many`.
+-- Returns the answer for each element, with the element's `place` in the batch.
 create or replace function {schema}.citus_send_many(function text, batch jsonb)
   returns table (place integer, answer jsonb) language plpgsql as $$
 declare
@@ -48,33 +55,45 @@ declare
   part record;
   answers jsonb;
 begin
-  if (case jsonb_typeof(batch) when 'array' then jsonb_array_length(batch) > 10000
+  if (case jsonb_typeof(batch)
+      when 'array' then jsonb_array_length(batch) > 10000
       else true end) then
     raise exception using errcode = 'PR002', constraint = 'PR002', column = field,
       message = field || ': must be an array of at most 10000 objects';
   end if;
 
+  -- One part for each shard. Any of its tenants routes the part there.
   for part in
     with element as (
       select e.*, coalesce(e.value ->> 'tenant', '') as tenant
       from jsonb_array_elements(batch) with ordinality e(value, nth)
-    ), routed as materialized (
+    ),
+
+    routed as materialized (
       select e.tenant, {schema}.citus_shard(e.tenant) as shard from element e group by e.tenant
     )
-    select min(r.tenant) as tenant, jsonb_agg(e.value order by e.nth) as elements,
+
+    select min(r.tenant) as tenant,
+      jsonb_agg(e.value order by e.nth) as elements,
       array_agg(e.nth order by e.nth) as places
-    from element e join routed r using (tenant) group by r.shard order by r.shard
+    from element e
+    join routed r using (tenant)
+    group by r.shard
+    order by r.shard
   loop
     answers := {schema}.citus_send(part.tenant, format('%I(%L)', function, part.elements));
+
+    -- `record_many` returns one row with an array, and `enqueue_many` one row for each job.
     return query select part.places[a.nth]::integer, a.value
-      from jsonb_array_elements(case field when 'events' then answers -> 0
-        else answers end) with ordinality a(value, nth);
+      from jsonb_array_elements(case field when 'events' then answers -> 0 else answers end)
+        with ordinality a(value, nth);
   end loop;
 end
 $$;
 
--- Routes the application's functions, as after each update of them. They keep their privileges. The
--- helpers are open to whoever may use the schema, because they add no rights to the caller's.
+-- Replaces the application's functions on the coordinator by ones that route, which is needed after
+-- each update of them. They keep their privileges. On every node, the helpers become open to
+-- whoever may use the schema, because they add no rights to the caller's.
 create or replace function {schema}.citus_renew() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 declare
@@ -86,38 +105,49 @@ begin
 
   perform set_config('citus.enable_ddl_propagation', 'off', true);
   grant execute on function {schema}.citus_call, {schema}.citus_router,
-    {schema}.citus_is_coordinator,
-    {schema}.citus_shard, {schema}.citus_run, {schema}.citus_send,
+    {schema}.citus_is_coordinator, {schema}.citus_shard, {schema}.citus_run, {schema}.citus_send,
     {schema}.citus_send_many to public;
 
+  -- For each function, `call` is the expression that sends its arguments to the node. `body` is the
+  -- statement that turns the answer into its result: the first %s stands for `call`, and a second
+  -- for the list of its result columns.
   for routed in
     select p.oid, t.name, t.body,
-      case when t.name like '%many' then format('citus_send_many(%L, $1)', t.name) else (
-        -- During a migration, a node's `enqueue` may still lack its last three parameters, so they
-        -- are sent only if given.
-        select format('citus_send(tenant, concat(format(''%I(%s'', %s), %s, '')''))', t.name,
-          string_agg('%L', ', '), string_agg('$' || n, ', '),
-          case t.name when 'enqueue' then ''', headers => '' || quote_literal($15),
+      case
+        when t.name like '%many' then format('citus_send_many(%L, $1)', t.name)
+        else (
+          -- During a migration, a node's `enqueue` may still lack its last three parameters, so
+          -- they are sent only if given.
+          select format('citus_send(tenant, concat(format(''%I(%s'', %s), %s, '')''))',
+            t.name,
+            string_agg('%L', ', '),
+            string_agg('$' || n, ', '),
+            case t.name when 'enqueue' then ''', headers => '' || quote_literal($15),
             '', expires_at => '' || quote_literal($16),
             '', expires_after => '' || quote_literal($17)' else 'null' end)
-        from generate_series(1, p.pronargs - 3 * (t.name = 'enqueue')::integer) n) end as call
+          from generate_series(1, p.pronargs - 3 * (t.name = 'enqueue')::integer) n)
+      end as call
     from (values
-      ('record', 'return %s ->> 0'), ('lock_key', 'return %s ->> 0'),
-        ('cancel_job', 'return %s ->> 0'),
-      ('close_group', 'perform %s'), ('cancel_group', 'return %s ->> 0'),
+      ('record', 'return %s ->> 0'),
+      ('lock_key', 'return %s ->> 0'),
+      ('cancel_job', 'return %s ->> 0'),
+      ('close_group', 'perform %s'),
+      ('cancel_group', 'return %s ->> 0'),
       ('enqueue',
         'select * into job_id, result from jsonb_to_recordset(%s) r(job_id bigint, result text)'),
       ('record_many', 'return array(select (r.answer ->> 0)::uuid from %s r order by r.place)'),
       ('enqueue_many',
         'return query select r.place, (r.answer ->> ''job_id'')::bigint, '
         'r.answer ->> ''result'' from %s r order by 1'),
-      ('find_job', 'return %s ->> 0'), ('set_schedule', 'return %s ->> 0'),
+      ('find_job', 'return %s ->> 0'),
+      ('set_schedule', 'return %s ->> 0'),
       ('delete_schedule', 'return %s ->> 0'),
       ('list_schedules', 'return query select * from jsonb_to_recordset(%s) r%s'),
       ('job_log', 'return query select * from jsonb_to_recordset(%s) r%s'),
       ('job_details', 'return query select * from jsonb_to_recordset(%s) r%s'),
       ('job_status', 'return query select * from jsonb_to_recordset(%s) r%s'),
-      ('group_status', 'return query select * from jsonb_to_recordset(%s) r%s')) t(name, body)
+      ('group_status', 'return query select * from jsonb_to_recordset(%s) r%s')
+    ) t(name, body)
     join pg_proc p on p.proname = t.name and p.pronamespace = {schema_literal}::regnamespace
     where {schema}.citus_is_coordinator()
   loop
@@ -131,17 +161,26 @@ begin
 end
 $$;
 
--- Returns the table by which to route: `wanted`, or one of those in use, or one of the only
--- colocation group.
+-- Returns the distributed table by whose shards calls are routed. That is `wanted` if it is given,
+-- and otherwise any table of the only colocation group. Once calls are routed, only the group that
+-- is in use counts.
 create or replace function {schema}.citus_choose(wanted text) returns regclass
   language plpgsql as $$
 declare
+  -- The colocation group of `citus_call`, or null before the installation.
   in_use integer := (
-    select o.colocationid from pg_dist_object o join pg_dist_partition p using (colocationid)
-    where o.classid = 'pg_proc'::regclass and o.objid = {schema}.citus_router() limit 1);
+    select o.colocationid
+    from pg_dist_object o
+    join pg_dist_partition p using (colocationid)
+    where o.classid = 'pg_proc'::regclass and o.objid = {schema}.citus_router()
+    limit 1);
+
+  -- One table of each possible group. 'h' means distributed by hash.
   tables regclass[] := array(
-    select distinct on (p.colocationid) p.logicalrelid from pg_dist_partition p
-    where p.partmethod = 'h' and (wanted is null or p.logicalrelid = to_regclass(wanted))
+    select distinct on (p.colocationid) p.logicalrelid
+    from pg_dist_partition p
+    where p.partmethod = 'h'
+      and (wanted is null or p.logicalrelid = to_regclass(wanted))
       and coalesce(p.colocationid = in_use, true));
 begin
   if tables = '{}' then
@@ -153,10 +192,15 @@ begin
     perform {schema}.refuse('PR002', 'table',
       format('table: %s are not colocated', array_to_string(tables[:5], ', ')),
       'Name one that is distributed by tenant, with --table.');
-  elsif exists (select from pg_dist_shard s join pg_dist_placement p using (shardid)
+  -- Some shard has several placements, or is on the coordinator (group 0) or a node without
+  -- metadata.
+  elsif exists (
+      select from pg_dist_shard s
+      join pg_dist_placement p using (shardid)
       join pg_dist_node n using (groupid)
       where s.logicalrelid = tables[1] and n.noderole = 'primary'
-      group by s.shardid having count(*) > 1 or bool_or(n.groupid = 0 or not n.metadatasynced)) then
+      group by s.shardid
+      having count(*) > 1 or bool_or(n.groupid = 0 or not n.metadatasynced)) then
     perform {schema}.refuse('PR002', 'table',
       format('table: each shard of %s must be on one worker that has metadata', tables[1]),
       'Use citus_drain_node on the coordinator, start_metadata_sync_to_all_nodes, '
@@ -170,11 +214,14 @@ begin
 end
 $$;
 
--- Creates `citus_call` on every node, colocated with a table.
+-- Creates `citus_call` on every node, colocated with a table, unless it is there. Its parameter
+-- `tenant` gets the type of the table's distribution column.
 create or replace function {schema}.citus_distribute(relation regclass) returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
-  if exists (select from pg_dist_object o join pg_dist_partition p using (colocationid)
+  if exists (
+      select from pg_dist_object o
+      join pg_dist_partition p using (colocationid)
       where o.classid = 'pg_proc'::regclass and o.objid = {schema}.citus_router()
         and o.force_delegation) then
     return;
@@ -194,12 +241,12 @@ begin
 end
 $$;
 
--- On a node: returns up to ten tenants that have endpoints, schedules or jobs here, while their
--- shard is on another node. Reads 1,000 of each. Every node has the endpoints of a plan file, and
--- the jobs of ticks.
+-- On a node: returns up to ten *strays*, which are tenants that have endpoints, schedules or jobs
+-- here, while their shard is on another node. Reads 1,000 of each. The endpoints of a plan file and
+-- the jobs of ticks do not count, because every node has them.
 create or replace function {schema}.citus_strays() returns setof text language plpgsql as $$
 declare
-  owner text;
+  candidate text;
   shard bigint;
   strays integer := 0;
 begin
@@ -207,7 +254,7 @@ begin
     return;
   end if;
 
-  for owner in
+  for candidate in
     (select n.tenant::text from {schema}.endpoint n
      where not exists (select from {schema}.applied a where a.endpoint_id = n.id) limit 1000)
     union
@@ -217,7 +264,7 @@ begin
     where j.tick_at is null and {can_move(row => j)}
   loop
     begin
-      shard := {schema}.citus_shard(nullif(owner, ''));
+      shard := {schema}.citus_shard(nullif(candidate, ''));
     exception when data_exception or object_not_in_prerequisite_state then
       continue; -- no call is routed for this tenant
     end;
@@ -225,7 +272,7 @@ begin
     if shard is not null and not exists (
         select from pg_dist_placement p join pg_dist_local_group g using (groupid)
         where p.shardid = shard) then
-      return next to_json(owner)::text;
+      return next to_json(candidate)::text;
       strays := strays + 1;
       exit when strays = 10;
     end if;
@@ -233,21 +280,30 @@ begin
 end
 $$;
 
--- Returns the tables whose changes could commit without their events ('citus'), or the nodes while
--- no process serves them ('citus_unserved'). On a node, returns its strays ('citus_stray').
+-- Returns what is wrong with the routing, each fault with the `name` of what it concerns:
+--
+--   citus           a distributed table whose changes could commit without their events
+--   citus_unserved  a node, while no process serves the nodes
+--   citus_stray     on a node: one of `citus_strays`
 create or replace function {schema}.citus_faults() returns table (fault text, name text)
   language plpgsql as $$
 begin
   if not {schema}.citus_is_coordinator() then
     return query select 'citus_stray', s from {schema}.citus_strays() s;
-  elsif (select p.prosecdef from pg_proc p
+  -- Only the ordinary `record_many` is a security definer, so calls are not routed.
+  elsif (
+      select p.prosecdef from pg_proc p
       where p.oid = '{schema_in_literal}.record_many(jsonb)'::regprocedure) then
     return query select distinct 'citus', s.logicalrelid::text
-      from pg_dist_shard s join pg_dist_placement p using (shardid) where p.groupid <> 0
+      from pg_dist_shard s
+      join pg_dist_placement p using (shardid)
+      where p.groupid <> 0
       order by 2 limit 5;
   elsif not exists (select from {schema}.fleet_process p where p.expires_at > now()) then
-    return query select distinct 'citus_unserved', 'node-' || n.groupid from pg_dist_node n
-      where n.groupid <> 0 order by 2 limit 5;
+    return query select distinct 'citus_unserved', 'node-' || n.groupid
+      from pg_dist_node n
+      where n.groupid <> 0
+      order by 2 limit 5;
   end if;
 end
 $$;

@@ -2,14 +2,18 @@
 --
 -- The function names columns, their types and the schema, so a migration breaks it. It therefore
 -- reads the row in a subtransaction, which writes nothing and is nearly free. If that fails,
--- `watch_anew` looks up the current columns, builds the event, and regenerates the function. A watch
--- on all columns does the same when the table has a column that the function does not know.
+-- `watch_anew` looks up the current columns, builds the event, and regenerates the function. A
+-- watch on all columns does the same when the table has a column that the function does not know.
 --
--- A watch with tombstones gives the last event under a row's name the header `postrider-tombstone`.
--- If an update changes that name, it first records a deletion under the old one. The header then
--- lists the fields that differ, so that a sink can tell whether the row has left its place there.
+-- A column's *label* is the name that it had when the watch was created, and events keep using it.
+-- A parameter `names` is the result of `watch_names`, which maps labels to current names.
+--
+-- A row's *name* is the subject, key and tenant of its events. A watch with tombstones gives the
+-- last event under a name the header `postrider-tombstone`. If an update changes the name, it first
+-- records a deletion under the old one. The header then lists the fields that differ, so that a
+-- sink can tell whether the row has left its place there.
 
--- An obsolete signature, whose replacement is created in the same transaction.
+-- The signature of version 0.3.0 and earlier, whose replacement is created in the same transaction.
 drop function if exists {schema}.watch_record(text, text, jsonb, text, text);
 
 -- Returns the name of a watch's trigger function.
@@ -21,11 +25,15 @@ create or replace function {schema}.watch_function(watch_id integer) returns tex
 create or replace function {schema}.watch_table(watch_id integer) returns regclass
   language sql stable as $$
   with watched as (
-    select g.tgrelid as id from {schema}.triggers_of({schema}.watch_function(watch_id) || '()') g
+    select g.tgrelid as id
+    from {schema}.triggers_of({schema}.watch_function(watch_id) || '()') g
     where g.tgparentid = 0
   )
-  select w.id::regclass from watched w
-  where not exists (select from pg_inherits i join watched p on p.id = i.inhparent
+  select w.id::regclass
+  from watched w
+  where not exists (
+    select from pg_inherits i
+    join watched parent on parent.id = i.inhparent
     where i.inhrelid = w.id)
   order by 1 limit 1
 $$;
@@ -35,73 +43,98 @@ create or replace function {schema}.watch_successor(w {schema}.watch) returns re
   language sql stable as $$
   select successor
   from {schema}.successor_of({schema}.watch_table(w.id), w.schema_name, w.table_name) successor
-  where successor is not null and not exists (
-    select from {schema}.watch k where k.type = w.type and {schema}.watch_table(k.id) = successor)
+  where successor is not null
+    and not exists (
+      select from {schema}.watch other
+      where other.type = w.type and {schema}.watch_table(other.id) = successor)
 $$;
 
--- Maps each column that a watch reads to its current name, omitting dropped columns. A watch on all
--- columns also reads those that were added since, under their current names. `reads` has the columns
--- that the update trigger names: with `named_only`, or if version 0.3.0 has made it.
+-- Maps the label of each column that a watch reads to its current name, omitting dropped columns. A
+-- watch on all columns also reads those that were added since, under their current names.
 create or replace function {schema}.watch_names(w {schema}.watch, relation regclass) returns jsonb
   language sql stable as $$
-  with reads as (
+  -- The columns that the update trigger names, in table order. It names some only with
+  -- `named_only`, or if version 0.3.0 has made it. 16 = UPDATE.
+  with in_trigger as (
     select d.refobjsubid as number, row_number() over (order by d.refobjsubid) as place
     from pg_depend d
     where d.classid = 'pg_trigger'::regclass and d.refclassid = 'pg_class'::regclass
       and d.refobjid = relation and d.refobjsubid > 0
-      and d.objid = (select g.oid from pg_trigger g where g.tgrelid = relation and g.tgtype & 16 > 0
-        and g.tgfoid = to_regprocedure({schema}.watch_function(w.id) || '()') limit 1)
+      and d.objid = (
+        select g.oid from pg_trigger g
+        where g.tgrelid = relation and g.tgtype & 16 > 0
+          and g.tgfoid = to_regprocedure({schema}.watch_function(w.id) || '()')
+        limit 1)
     group by 1
-  ), labels as (
-    select b.label, b.place, count(*) over () = (select count(*) from reads) as is_whole
-    from unnest(coalesce(w.bound, w.columns || {schema}.watch_key(relation))) with ordinality b(
-      label, place)
-  ), numbered as (
-    select l.label, coalesce(r.number, (numbers -> l.label)::integer) as number
+  ),
+
+  labels as (
+    select b.label, b.place,
+      count(*) over () = (select count(*) from in_trigger) as are_all_in_trigger
+    from unnest(coalesce(w.bound, w.columns || {schema}.watch_key(relation)))
+      with ordinality b(label, place)
+  ),
+
+  -- Each label's column number: from the trigger if that names them all, or else from the layout.
+  numbered as (
+    select l.label, coalesce(t.number, (numbers -> l.label)::integer) as number
     from {schema}.watch_numbers(w.id, relation) numbers
     cross join labels l
-    left join reads r on r.place = l.place and l.is_whole and w.bound is not null
-  ), known as (
+    left join in_trigger t on t.place = l.place and l.are_all_in_trigger and w.bound is not null
+  ),
+
+  -- A label without a number stands for the column of that name, unless another label has it.
+  known as (
     select n.label, a.attname::text as name
     from numbered n
     join pg_attribute a on a.attrelid = relation and not a.attisdropped and a.attnum > 0
-      and case when n.number is not null then a.attnum = n.number
+      and case
+        when n.number is not null then a.attnum = n.number
         else a.attname = n.label
-          and not exists (select from numbered taken where taken.number = a.attnum) end
+          and not exists (select from numbered taken where taken.number = a.attnum)
+      end
   )
-  select coalesce(jsonb_object_agg(n.label, n.name), '{}') from (
+
+  select coalesce(jsonb_object_agg(n.label, n.name), '{}')
+  from (
     select k.label, k.name from known k
     union all
-    select c, c from unnest({schema}.watch_all_columns(relation)) c
-    where w.all_columns and not exists (select from known k where c in (k.label, k.name))) n
+    select added, added
+    from unnest({schema}.watch_all_columns(relation)) added
+    where w.all_columns and not exists (select from known k where added in (k.label, k.name))
+  ) n
 $$;
 
--- Returns the watched columns as events name them. A watch on all columns has those that the table
--- has now.
+-- Returns the labels of the watched columns. A watch on all columns has those that the table has
+-- now: its stored ones that are left, and then those that were added.
 create or replace function {schema}.watch_columns(w {schema}.watch, relation regclass, names jsonb)
   returns text[] language sql stable as $$
-  select array(select c from unnest(w.columns) c
-      where w.all_columns is not true or relation is null or names ? c)
-    || array(select c from unnest({schema}.watch_all_columns(relation)) c
-      where w.all_columns and names ? c and c <> all (w.columns))
+  select array(
+      select label from unnest(w.columns) label
+      where w.all_columns is not true or relation is null or names ? label)
+    || array(
+      select added from unnest({schema}.watch_all_columns(relation)) added
+      where w.all_columns and names ? added and added <> all (w.columns))
 $$;
 
--- Returns the names under which the primary key columns are reported: those that they had when the
--- watch was created. `names` gains the columns that have joined the key since.
+-- Returns the labels of the primary key's columns, in key order. A column that has joined the key
+-- since the watch was created has its own name as its label, and is added to `names`.
 create or replace function {schema}.watch_key_labels(
   relation regclass, inout names jsonb, out labels text[]) language plpgsql stable as $$
 begin
   labels := array(
-    select coalesce((select n.key from jsonb_each_text(names) n where n.value = k.name limit 1),
-      k.name)
-    from unnest({schema}.watch_key(relation)) with ordinality k(name, place) order by k.place);
+    select coalesce(
+      (select n.key from jsonb_each_text(names) n where n.value = k.name limit 1), k.name)
+    from unnest({schema}.watch_key(relation)) with ordinality k(name, place)
+    order by k.place);
+
   names := names || coalesce(
     (select jsonb_object_agg(k, k) from unnest(labels) k where not names ? k), '{}');
 end
 $$;
 
--- Returns the expressions that build the event for operation `op` from `old` and `new`. Unless
--- `whole` is set, they omit the column values.
+-- Returns the SQL expressions that build an event from the rows `old` and `new`. `op` is 'INSERT',
+-- 'UPDATE', 'DELETE' or 'SNAPSHOT'. Unless `whole` is set, the data omits the column values.
 create or replace function {schema}.watch_event(
   w {schema}.watch, relation regclass, names jsonb, op text, whole boolean,
   out subject text, out key text, out tenant text, out data text)
@@ -121,25 +154,34 @@ begin
   key := {schema}.watch_template(w.key, known, row_name);
   tenant := {schema}.watch_template(w.tenant, known, row_name);
 
+  -- `data` first collects the arguments of `jsonb_build_object`.
   data := format('''op'', %L, ''key'', %s',
-    case op when 'INSERT' then 'created' when 'DELETE' then 'deleted'
+    case op
+      when 'INSERT' then 'created'
+      when 'DELETE' then 'deleted'
       when 'SNAPSHOT' then 'snapshot'
-      else 'updated' end,
+      else 'updated'
+    end,
     {schema}.watch_object(relation, key_labels, known, row_name));
 
+  -- An update lists which of the watched columns, and then of the key's, have changed.
   if op = 'UPDATE' then
-    select string_agg(format('case when %s then %L::text end',
-        {schema}.watch_differs(array[known ->> c.label]), c.label), ', ' order by c.place)
+    select string_agg(
+        format('case when %s then %L::text end',
+          {schema}.watch_differs(array[known ->> c.label]), c.label),
+        ', ' order by c.place)
       into changed
-      from unnest(w.columns || array(select unnest(key_labels) except
-        select unnest(w.columns) order by 1))
-        with ordinality c(label, place) where known ? c.label;
+      from unnest(
+          w.columns || array(select unnest(key_labels) except select unnest(w.columns) order by 1))
+        with ordinality c(label, place)
+      where known ? c.label;
     data := format('%s, ''changed'', array_remove(array[%s], null)', data, changed);
   end if;
 
   if not whole and (wants_old or wants_new) then
     data := data || ', ''values_left_out'', true';
   end if;
+
   if whole and wants_old then
     data := format('%s, ''old'', %s', data,
       {schema}.watch_object(relation, w.columns, known, 'old'));
@@ -151,6 +193,8 @@ begin
   end if;
 
   data := format('jsonb_build_object(%s)', data);
+
+  -- An update that changes the primary key reports the old one too.
   if op = 'UPDATE' then
     data := format(
       E'%s\n        || case when %s then jsonb_build_object(''old_key'', %s) else ''{}'' end',
@@ -172,11 +216,16 @@ create or replace function {schema}.watch_old_name_branch(
         old_tenant := %s;
         old_data := %s;
       end if;
-$branch$, case when n.columns = '{}' then 'false' else {schema}.watch_differs(n.columns) end,
+$branch$,
+    case when n.columns = '{}' then 'false' else {schema}.watch_differs(n.columns) end,
     e.subject, e.key, e.tenant, e.data)
-  from {schema}.watch_event(w, relation, names, 'DELETE', true) e, (select array(
-    select distinct names ->> p from unnest({schema}.watch_parts(concat(w.subject, w.key, w.tenant))) p
-    where names ? p order by 1)) n(columns)
+  from {schema}.watch_event(w, relation, names, 'DELETE', true) e,
+    -- The columns that make up the row's name.
+    (select array(
+      select distinct names ->> label
+      from unnest({schema}.watch_parts(concat(w.subject, w.key, w.tenant))) label
+      where names ? label
+      order by 1)) n(columns)
 $$;
 
 -- Returns the header of a tombstone, with the fields in which the names of two events differ.
@@ -185,14 +234,16 @@ create or replace function {schema}.watch_moved(
   old_subject text, old_key text, old_tenant text, subject text, key text, tenant text)
   returns jsonb language sql stable as $$
   select jsonb_build_object('postrider-tombstone', f.fields)
-  from concat_ws(',', case when old_subject <> subject then 'subject' end,
+  from concat_ws(',',
+    case when old_subject <> subject then 'subject' end,
     case when coalesce(old_key, old_subject) <> coalesce(key, subject) then 'key' end,
     case when old_tenant <> tenant then 'tenant' end) f(fields)
   where f.fields <> ''
 $$;
 
--- Returns the parts of a trigger function that record tombstones: its variables, the statements for
--- a renamed schema, and the usual statements. Those record the deletion under a row's old name.
+-- Returns the parts of a trigger function that record the deletion under a row's old name: their
+-- variables, the statements for when Postrider's schema was renamed, and the usual statements. All
+-- are null for a watch without tombstones.
 create or replace function {schema}.watch_tombstone_parts(
   w {schema}.watch, out variables text, out when_renamed text, out usual text)
   language sql stable as $$
@@ -219,12 +270,16 @@ $renamed$, w.type),
       from %1$s.watch_moved(old_subject, old_key, old_tenant, subject, key, tenant) m
       where m is not null;
   end if;
-$usual$, {schema_literal}, w.id, w.type, case when w.tenant <> ''
-      then format(E'    old_tenant := %s.watch_fit(old_tenant, 255);\n', {schema_literal}) end)
+$usual$,
+      {schema_literal}, -- %1
+      w.id,             -- %2
+      w.type,           -- %3
+      case when w.tenant <> '' -- %4
+        then format(E'    old_tenant := %s.watch_fit(old_tenant, 255);\n', {schema_literal}) end)
   where w.tombstones
 $$;
 
--- Returns the branch of the trigger function for an operation.
+-- Returns the branch of the trigger function that builds the event for one operation.
 create or replace function {schema}.watch_branch(
   w {schema}.watch, relation regclass, names jsonb, op text) returns text
   language plpgsql stable as $$
@@ -242,17 +297,21 @@ begin
   if op = 'UPDATE' and w.tombstones then
     branch := branch || {schema}.watch_old_name_branch(w, relation, names);
   end if;
+
+  -- Data with column values may be too large. Null leaves the event to `watch_anew`.
   if op = 'DELETE' or w.include <> 'none' then
     branch := branch || format(
       E'      if not %1$s.is_short(data) and %1$s.watch_is_large(data) then\n'
       '        data := null;\n      end if;\n', {schema_literal});
   end if;
+
   return branch;
 end
 $$;
 
--- Returns whether a template always yields a valid subject, key or tenant. A column may later
--- become nullable and yield an empty string, so the template must also contain literal text.
+-- Returns whether a template always yields a valid subject, key or tenant, so that its result needs
+-- no `watch_fit`. It does if it is short, and has at most two columns, of types with short texts.
+-- It must also contain literal text, because a column may later become nullable and yield nothing.
 create or replace function {schema}.watch_is_plain(template text, relation regclass, names jsonb)
   returns boolean language sql stable as $$
   select octet_length(template) < 100 and count(*) < 3
@@ -262,15 +321,18 @@ create or replace function {schema}.watch_is_plain(template text, relation regcl
   left join pg_attribute a on a.attrelid = relation and a.attname = names ->> p.name
 $$;
 
--- Returns the start of a watch on all columns. It leaves the event to `watch_anew` if the table
--- has gained a column, or a later one has changed its type.
+-- Returns the first branch in the trigger function of a watch on all columns. It leaves the event
+-- to `watch_anew` if the table has a column or a column's type that the function does not know.
+-- The text ends in `els`, to which `watch_body` appends the `if` of the next branch.
 create or replace function {schema}.watch_new_columns_branch(w {schema}.watch, relation regclass)
   returns text language sql stable as $$
   with recursive tree(id) as (
     select relation::oid
     union
-    select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
-      join pg_class c on c.oid = i.inhrelid and not c.relispartition
+    select i.inhrelid
+    from tree
+    join pg_inherits i on i.inhparent = tree.id
+    join pg_class c on c.oid = i.inhrelid and not c.relispartition
   )
   select format($branch$if tg_op = any (%L) then
       is_outdated := exists (select from pg_attribute a
@@ -280,21 +342,27 @@ create or replace function {schema}.watch_new_columns_branch(w {schema}.watch, r
     if is_outdated then
       data := null;
     els$branch$,
-    case when w.include in ('new', 'both') then '{INSERT,UPDATE,DELETE}' else '{UPDATE,DELETE}' end,
+    -- The operations whose events depend on all columns.
+    case when w.include in ('new', 'both') then '{INSERT,UPDATE,DELETE}'
+      else '{UPDATE,DELETE}' end,
     array_agg(distinct a.attname || ' ' || a.atttypid))
-  from tree join pg_attribute a on a.attrelid = tree.id and a.attnum > 0 and not a.attisdropped
+  from tree
+  join pg_attribute a on a.attrelid = tree.id and a.attnum > 0 and not a.attisdropped
 $$;
 
--- Returns the body of the trigger function.
+-- Returns the body of the trigger function. `postrider watch --dry-run` shows a finished one.
 create or replace function {schema}.watch_body(w {schema}.watch, relation regclass, names jsonb)
   returns text language plpgsql stable as $$
 declare
-  fits text := '';
-  unchanged text;
+  -- The statements that run between building the event and recording it.
+  before_record text := '';
+  skip_unchanged text;
   tombstones record;
-  headers text := case when w.tombstones
-    then $headers$case tg_op when 'DELETE' then '{"postrider-tombstone": "deleted"}'::jsonb end$headers$
-    else 'null::jsonb' end;
+  headers text := case
+    when w.tombstones then
+      $headers$case tg_op when 'DELETE' then '{"postrider-tombstone": "deleted"}'::jsonb end$headers$
+    else 'null::jsonb'
+  end;
 begin
   if w.timer is not null then
     return {schema}.timer_body(w, relation, names);
@@ -302,9 +370,10 @@ begin
 
   select * into tombstones from {schema}.watch_tombstone_parts(w);
 
-  -- Whole rows were compared, which in a child table include its own columns.
+  -- An update that has changed no watched column records nothing. A watch on all columns compares
+  -- whole rows, so there this can be the update of a column that only a child table has.
   if w.all_columns then
-    fits := $own$  if data -> 'changed' = '[]' then
+    before_record := $own$  if data -> 'changed' = '[]' then
     if exists (select from pg_attribute a join pg_inherits i on i.inhrelid = a.attrelid
         where a.attrelid = tg_relid and a.attnum > 0 and a.attinhcount = 0 and not a.attisdropped) then
       return null;
@@ -312,26 +381,31 @@ begin
   end if;
 $own$;
   else
-    unchanged := $unchanged$    if data -> 'changed' = '[]' then
+    skip_unchanged := $unchanged$    if data -> 'changed' = '[]' then
       return null;
     end if;
 $unchanged$;
   end if;
 
   if not {schema}.watch_is_plain(w.subject, relation, names) then
-    fits := fits || format(E'  subject := %s.watch_fit(subject, 1024);\n', {schema_literal});
+    before_record := before_record
+      || format(E'  subject := %s.watch_fit(subject, 1024);\n', {schema_literal});
   end if;
   if w.key is not null and not {schema}.watch_is_plain(w.key, relation, names) then
-    fits := fits || format(E'  key := %s.watch_fit(key, 1024);\n', {schema_literal});
+    before_record := before_record
+      || format(E'  key := %s.watch_fit(key, 1024);\n', {schema_literal});
   end if;
 
   if w.tenant <> '' and not {schema}.watch_is_plain(w.tenant, relation, names) then
     -- A truncation has no tenant, so its empty tenant must stay empty.
-    fits := fits || format(
+    before_record := before_record || format(
       E'  if tg_op <> ''TRUNCATE'' then\n    tenant := %s.watch_fit(tenant, 255);\n'
       '  end if;\n', {schema_literal});
   end if;
 
+  -- The body has four steps. It builds the event in a subtransaction. If Postrider's schema was
+  -- renamed, it finds the schema through its own trigger and records there. If the event could not
+  -- be built, it asks `watch_anew`. Last, it records.
   return format($body$
 declare
   subject text;
@@ -369,12 +443,22 @@ declare
 %15$s  end if;
 %7$s%12$s  id := %1$s.record(%3$L, subject, data, key, tenant, %13$s, batch_position => 0);
   return null;
-end$body$, {schema_literal}, w.id, w.type, {schema}.watch_branch(w, relation, names, 'INSERT'),
-    {schema}.watch_branch(w, relation, names, 'UPDATE'),
-    {schema}.watch_branch(w, relation, names, 'DELETE'), fits, {schema_literal},
-    case when w.all_columns then {schema}.watch_new_columns_branch(w, relation) end,
-    tombstones.variables, tombstones.when_renamed, tombstones.usual, headers,
-    {schema}.watch_opening(w, relation, names), unchanged);
+end$body$,
+    {schema_literal},                                     -- %1
+    w.id,                                                 -- %2
+    w.type,                                               -- %3
+    {schema}.watch_branch(w, relation, names, 'INSERT'),  -- %4
+    {schema}.watch_branch(w, relation, names, 'UPDATE'),  -- %5
+    {schema}.watch_branch(w, relation, names, 'DELETE'),  -- %6
+    before_record,                                        -- %7
+    {schema_literal},                                     -- %8
+    case when w.all_columns then {schema}.watch_new_columns_branch(w, relation) end, -- %9
+    tombstones.variables,                                 -- %10
+    tombstones.when_renamed,                              -- %11
+    tombstones.usual,                                     -- %12
+    headers,                                              -- %13
+    {schema}.watch_opening(w, relation, names),           -- %14
+    skip_unchanged);                                      -- %15
 end
 $$;
 
@@ -402,15 +486,18 @@ create or replace function {schema}.watch_is_large(data jsonb) returns boolean
 $$;
 
 -- Regenerates the trigger function if it is outdated. Only one transaction does so at a time, and
--- the others do not wait. Failures are logged and left to `rewatch`. A table may lack its primary key
--- for a moment, and a function made for that would not notice the next one.
+-- the others do not wait. Failures are logged and left to `rewatch`.
 create or replace function {schema}.watch_mend(w {schema}.watch, relation regclass, names jsonb)
   returns void language plpgsql as $$
 begin
   if (select p.prosrc <> {schema}.watch_body(w, relation, names)
-        -- A snapshot that shows an earlier version of the function may show an earlier watch too.
+        -- `pg_get_functiondef` reads the current function. A transaction whose snapshot shows an
+        -- earlier one may see an earlier watch too, and must not install that.
         and strpos(pg_get_functiondef(p.oid), p.prosrc) > 0
-      from pg_proc p where p.oid = to_regprocedure({schema}.watch_function(w.id) || '()'))
+      from pg_proc p
+      where p.oid = to_regprocedure({schema}.watch_function(w.id) || '()'))
+    -- A table may lack its primary key for a moment. A function made then would not notice the
+    -- next key.
     and {schema}.watch_key(relation) <> '{}'
     and pg_try_advisory_xact_lock(hashtextextended({schema}.watch_function(w.id), 0)) then
     execute {schema}.watch_make(w, relation, names);
@@ -420,9 +507,13 @@ exception when others then
 end
 $$;
 
--- Builds an event using the current column names. Omits the column values if they are too large or
--- cannot be converted to JSON. A snapshot from before a migration shows columns that are gone, and
--- then the event has only what an insert's needs.
+-- Builds an event from the current columns, for a trigger function that could not, and regenerates
+-- that function. It uses the first of these that works and is small enough:
+--
+-- 1. The whole event.
+-- 2. The event without column values, which may be too large or have no JSON.
+-- 3. Only what the event of an insert needs. A transaction whose snapshot is older than a migration
+--    sees columns that are gone, and cannot compare them.
 create or replace function {schema}.watch_anew(
   watch_id integer, op text, old record, new record,
   out subject text, out key text, out tenant text, out data jsonb) language plpgsql
@@ -432,10 +523,12 @@ declare
   w {schema}.watch;
   relation regclass := {schema}.watch_table(watch_id);
   names jsonb;
-  e record;
-  op_name text := case op when 'INSERT' then 'created' when 'DELETE' then 'deleted' else 'updated' end;
+  attempt record;
+  op_name text :=
+    case op when 'INSERT' then 'created' when 'DELETE' then 'deleted' else 'updated' end;
 begin
-  select * into w from {schema}.watch k where k.id = watch_id;
+  select * into w from {schema}.watch stored where stored.id = watch_id;
+
   -- A snapshot from before the triggers were created does not show them, and perhaps no watch
   -- either.
   if relation is null and found then
@@ -444,16 +537,19 @@ begin
 
   names := {schema}.watch_names(w, relation);
   perform {schema}.watch_mend(w, relation, names);
-  for e in
+
+  for attempt in
     select v.*, a.taken_for
     from (values (1, true, op), (2, false, op), (3, false, 'INSERT')) a(place, whole, taken_for)
     cross join lateral {schema}.watch_event(w, relation, names, a.taken_for, a.whole) v
-    where (select relation is not null) order by a.place
+    where (select relation is not null)
+    order by a.place
   loop
     begin
       execute format('select %s, %s, %s, %s from (select ($1).*) old, lateral (select ($2).*) new',
-        e.subject, e.key, e.tenant, e.data) into subject, key, tenant, data using old, new;
-      if e.taken_for <> op then
+          attempt.subject, attempt.key, attempt.tenant, attempt.data)
+        into subject, key, tenant, data using old, new;
+      if attempt.taken_for <> op then
         data := data || jsonb_build_object('op', op_name);
       end if;
       exit when not {schema}.watch_is_large(data);
@@ -462,6 +558,7 @@ begin
     end;
   end loop;
 
+  -- If nothing has worked, the event still says that the table has changed.
   subject := coalesce(subject, relation::text, pg_typeof(coalesce(new, old))::text);
   tenant := coalesce(tenant, '');
   data := coalesce(data, jsonb_build_object('values_left_out', true, 'op', op_name));

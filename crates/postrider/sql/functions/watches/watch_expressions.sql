@@ -6,8 +6,8 @@
 -- reason rows are compared by binary image, which also detects `1.0` versus `1.00` and works for
 -- types without equality.
 --
--- `names` maps each column's name when the watch was created, which events use, to its current
--- name.
+-- A column's *label* is the name that it had when the watch was created, and events keep using it.
+-- `names` maps labels to current names. `row_name` is `old` or `new`.
 
 -- Returns a column's number. Rejects missing and virtual columns.
 create or replace function {schema}.watch_column(relation regclass, name text, field text)
@@ -18,6 +18,7 @@ declare
 begin
   select a.attnum, a.attgenerated = 'v' into found_number, is_virtual from pg_attribute a
     where a.attrelid = relation and a.attname = name and a.attnum > 0 and not a.attisdropped;
+
   if not found then
     perform {schema}.refuse('PR002', field,
       format('%s: the table %s has no column %s', field, relation, to_json(name)),
@@ -29,6 +30,7 @@ begin
         to_json(name)),
       'Use the columns that it is computed from, or make it a stored column.');
   end if;
+
   return found_number;
 end
 $$;
@@ -51,51 +53,62 @@ create or replace function {schema}.watch_all_columns(relation regclass) returns
     order by a.attnum)
 $$;
 
--- Returns a column's base type, resolving domains, and whether it or its elements are user-defined.
+-- Returns the `id` of a column's base type, resolving domains. The type `is_own` if it or its
+-- elements may be user-defined.
 create or replace function {schema}.watch_type(
   relation regclass, name text, out id oid, out is_own boolean, out is_array boolean)
   language sql stable as $$
-  with recursive base(id, kind, below, element) as (
-    select t.oid, t.typtype, t.typbasetype, t.typelem from pg_attribute a
+  with recursive base(id, kind, base_type, element) as (
+    select t.oid, t.typtype, t.typbasetype, t.typelem
+    from pg_attribute a
     join pg_type t on t.oid = a.atttypid
-      where a.attrelid = relation and a.attname = name and a.attnum > 0
+    where a.attrelid = relation and a.attname = name and a.attnum > 0
     union all
-    select t.oid, t.typtype, t.typbasetype, t.typelem from base b join pg_type t on t.oid = b.below
-      where b.kind = 'd'
+    select t.oid, t.typtype, t.typbasetype, t.typelem
+    from base b
+    join pg_type t on t.oid = b.base_type
+    where b.kind = 'd' -- a domain
   )
+
   -- OIDs below 16384 are built in. Composite types may contain user-defined types.
   select b.id, b.id >= 16384 or b.kind = 'c', t.typcategory = 'A'
-  from base b join pg_type t on t.oid = b.id where b.kind <> 'd'
+  from base b
+  join pg_type t on t.oid = b.id
+  where b.kind <> 'd'
 $$;
 
 -- Returns the expression that turns a column into JSON. It checks the type as it runs, because the
 -- name may since have passed to a column of a user-defined type. Their OIDs begin at 16384.
 create or replace function {schema}.watch_value(relation regclass, name text, row_name text)
   returns text language sql stable as $$
-  select format(case
-      when not t.is_own
-        then 'case when pg_typeof(coalesce(%1$s.%2$I, null))::oid < 16384 then to_jsonb(%1$s.%2$I) '
+  select format(
+    case
+      when not t.is_own then
+        'case when pg_typeof(coalesce(%1$s.%2$I, null))::oid < 16384 then to_jsonb(%1$s.%2$I) '
         'when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end'
-      when t.is_array
-        then 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', '
-             '%1$s.%2$I)::text[]) end'
-      else 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end' end,
+      when t.is_array then
+        'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)::text[]) end'
+      else 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end'
+    end,
     row_name, name)
   from {schema}.watch_type(relation, name) t
 $$;
 
--- Returns the expression that builds a JSON object from columns. A call takes at most 100
--- arguments, so several may be concatenated.
+-- Returns the expression that builds a JSON object from columns. A function takes at most 100
+-- arguments, so it concatenates one object for every 40 columns.
 create or replace function {schema}.watch_object(
   relation regclass, labels text[], names jsonb, row_name text) returns text
   language sql stable as $$
   select coalesce(string_agg(part.call, ' || ' order by part.piece), 'jsonb_build_object()')
   from (
-    select (n.place - 1) / 40 as piece, format('jsonb_build_object(%s)', string_agg(
-      format('%L::text, %s', n.label, {schema}.watch_value(relation, names ->> n.label, row_name)),
-      ', '
-      order by n.place)) as call
-    from unnest(labels) with ordinality n(label, place) where names ? n.label group by 1
+    select (n.place - 1) / 40 as piece,
+      format('jsonb_build_object(%s)', string_agg(
+        format('%L::text, %s',
+          n.label, {schema}.watch_value(relation, names ->> n.label, row_name)),
+        ', ' order by n.place)) as call
+    from unnest(labels) with ordinality n(label, place)
+    where names ? n.label
+    group by 1
   ) part
 $$;
 
@@ -115,15 +128,19 @@ create or replace function {schema}.watch_parts(template text) returns text[]
   select array(select m[1] from regexp_matches(template, '\{([^{}]+)\}', 'g') m)
 $$;
 
--- Compiles a template into a `format` call over a row's columns.
+-- Compiles a template into an expression over a row: `order:{id}` becomes
+-- `format('order:%s', new.id)`. A dropped column yields no text.
 create or replace function {schema}.watch_template(template text, names jsonb, row_name text)
   returns text language sql immutable as $$
-  select case when template is null then 'null::text'
+  select case
+    when template is null then 'null::text'
     when parts = '{}' then format('%L::text', template)
     else format('format(%L%s)',
       regexp_replace(replace(template, '%', '%%'), '\{[^{}]+\}', '%s', 'g'),
-      (select string_agg(', ' || coalesce(row_name || '.' || quote_ident(names ->> p.name), 'null'),
-        '' order by p.place)
-       from unnest(parts) with ordinality p(name, place))) end
+      (select string_agg(
+         ', ' || coalesce(row_name || '.' || quote_ident(names ->> p.name), 'null'),
+         '' order by p.place)
+       from unnest(parts) with ordinality p(name, place)))
+  end
   from {schema}.watch_parts(template) parts
 $$;

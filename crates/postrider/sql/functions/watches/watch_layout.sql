@@ -7,6 +7,7 @@
 --
 -- The exception is a watch with `named_only`, whose speed comes from naming its columns.
 
+-- Returns the layout that a table has now: the numbers, names and types of its columns.
 create or replace function {schema}.layout_of(relation regclass, out layout {schema}.watch_layout)
   language plpgsql stable as $$
 begin
@@ -14,7 +15,8 @@ begin
       array_agg(a.attname::text order by a.attnum),
       array_agg(format_type(a.atttypid, null) order by a.attnum)
     into layout.table_oid, layout.numbers, layout.names, layout.types
-    from pg_attribute a where a.attrelid = relation and a.attnum > 0 and not a.attisdropped;
+    from pg_attribute a
+    where a.attrelid = relation and a.attnum > 0 and not a.attisdropped;
 end
 $$;
 
@@ -29,22 +31,23 @@ create or replace function {schema}.watch_keep_layout(watch_id integer, relation
     = (excluded.table_oid, excluded.numbers, excluded.names, excluded.types)
 $$;
 
--- Returns whether the numbers of a kept layout still hold. A restore closes the gaps that dropped
--- columns have left, and may by chance give the table its former OID.
+-- Returns whether the column numbers of a kept layout are still valid. A restore closes the gaps
+-- that dropped columns have left, and may by chance give the table its former OID. Such a table has
+-- fewer columns than the last kept number, or a column where the layout has a gap.
 create or replace function {schema}.has_same_numbers(
   kept {schema}.watch_layout, live {schema}.watch_layout) returns boolean
   language plpgsql stable as $$
 declare
-  last smallint := kept.numbers[cardinality(kept.numbers)];
+  last_number smallint := kept.numbers[cardinality(kept.numbers)];
 begin
   return (kept.table_oid = live.table_oid
-    and (select c.relnatts >= last from pg_class c where c.oid = live.table_oid)
-    and array(select n from unnest(live.numbers) n where n < last) <@ kept.numbers) is true;
+    and (select c.relnatts >= last_number from pg_class c where c.oid = live.table_oid)
+    and array(select n from unnest(live.numbers) n where n < last_number) <@ kept.numbers) is true;
 end
 $$;
 
 -- Maps the names in a watch's layout to the numbers that those columns have now. It leaves out
--- dropped columns, and all if it cannot tell.
+-- dropped columns, and returns null if it cannot tell the numbers.
 create or replace function {schema}.watch_numbers(watch_id integer, relation regclass)
   returns jsonb language plpgsql stable as $$
 declare
@@ -57,7 +60,8 @@ begin
     return null;
   elsif {schema}.has_same_numbers(kept, live) then
     numbers := kept.numbers;
-  -- A restore keeps the order of the columns, which serves while nothing but names has changed.
+  -- The table was restored. That keeps the order of the columns, so they are matched by position,
+  -- provided that the types are the same and no kept name has moved.
   elsif {schema}.watch_table(watch_id) = relation
       and kept.types = live.types[1:cardinality(kept.types)]
       and not exists (
@@ -65,12 +69,16 @@ begin
         where array_position(live.names, k.name) <> k.place) then
     numbers := live.numbers;
 
-    -- A column that had another name when its table was created may have replaced the watched one
-    -- before the dump. Its values must not get into the events of a watch that lists its columns.
-    if exists (select from {schema}.watch w
+    -- A column with another name may also be one that replaced the watched column before the dump.
+    -- Its values must not get into the events of a watch that lists its columns. So another name
+    -- counts as a rename only if the column has changed since the restore created the table, whose
+    -- transaction is the `xmin` of the system column `ctid`.
+    if exists (
+        select from {schema}.watch w
         where w.id = watch_numbers.watch_id and w.timer is null and w.all_columns is not true) then
       numbers := array(
-        select case when a.attname = kept.names[k.place] or not a.xmin = created.xmin then a.attnum end
+        select case when a.attname = kept.names[k.place] or not a.xmin = created.xmin
+          then a.attnum end
         from unnest(live.numbers) with ordinality k(number, place)
         join pg_attribute a on a.attrelid = relation and a.attnum = k.number
         join pg_attribute created on created.attrelid = relation and created.attname = 'ctid'
@@ -79,24 +87,27 @@ begin
   end if;
 
   return (
-    select jsonb_object_agg(k.name, k.number) from unnest(kept.names, numbers) k(name, number)
+    select jsonb_object_agg(k.name, k.number)
+    from unnest(kept.names, numbers) k(name, number)
     where k.name is not null and k.number = any(live.numbers));
 end
 $$;
 
 -- Returns the statements with which a trigger function begins. They end the call for an update of
 -- no watched column, and raise an error if the function was made for columns that have changed
--- since.
+-- since. The trigger function catches that error, and regenerates itself.
 create or replace function {schema}.watch_opening(w {schema}.watch, relation regclass, names jsonb)
   returns text language plpgsql stable as $$
 declare
   primary_key text[] := {schema}.watch_key(relation);
   dropped text[] := array(select b from unnest(w.bound) b where not names ? b);
-  compared text[] := array(
+  compared_columns text[] := array(
     select names ->> c from unnest(w.columns) c where names ? c
     union
     select unnest(primary_key) order by 1);
-  -- A watch on all columns looks up the types of the others where it needs them.
+
+  -- The columns whose types are checked. A watch on all columns checks only those of the key and
+  -- the templates here, and the others in `watch_new_columns_branch`.
   typed text[] := primary_key || array(
     select n.value from jsonb_each_text(names) n
     where w.all_columns is not true
@@ -110,6 +121,7 @@ begin
     $same$;
   end if;
 
+  -- A column that was dropped may have been added again.
   if dropped <> '{}' then
     opening := opening || format($returned$if exists (select from pg_attribute a
         where a.attrelid = tg_relid and a.attname = any (%L)) then
@@ -118,20 +130,23 @@ begin
     $returned$, dropped);
   end if;
 
-  if w.all_columns is not true and compared <> '{}' then
+  if w.all_columns is not true and compared_columns <> '{}' then
     opening := opening || format($unchanged$if tg_op = 'UPDATE' and not %s then
       return null;
     end if;
-    $unchanged$, {schema}.watch_differs(compared));
+    $unchanged$, {schema}.watch_differs(compared_columns));
   end if;
 
+  -- A column may have another type.
   return opening || (
     select format($retyped$if array[%s]::oid[] <> %L then
       raise datatype_mismatch;
     end if;
-    $retyped$, string_agg(format('pg_typeof(new.%I)', a.attname), ', ' order by a.attnum),
+    $retyped$,
+      string_agg(format('pg_typeof(new.%I)', a.attname), ', ' order by a.attnum),
       coalesce(array_agg(a.atttypid order by a.attnum), '{}'))
-    from pg_attribute a where a.attrelid = relation and a.attname = any(typed));
+    from pg_attribute a
+    where a.attrelid = relation and a.attname = any(typed));
 end
 $$;
 

@@ -9,19 +9,25 @@
 -- A piece waits only for the lock on its first row, when it has locked no other. It ends before the
 -- next row that another transaction has locked.
 --
+-- The position is a row of `watch_snapshot`. Its `after_key` is the primary key of the last row
+-- read. Its `last_value` is the highest value that the key's first column had at the start, where
+-- the snapshot ends.
+--
 -- The snapshot of a timer sets the rows' jobs instead of recording events.
 
 -- Returns the columns of a table's primary key. `compares` is a format string that compares the
--- column, and takes an operator's name and a value. It names the index's own operator, since an
--- extension's operator is not on the search path.
+-- column with a value, such as `new.id::bigint operator(pg_catalog.%s) %s::bigint`. It names the
+-- schema of the index's operator, since an extension's operator is not on the search path.
 create or replace function {schema}.snapshot_key(relation regclass)
   returns table (place bigint, name text, compares text) language sql stable as $$
-  select k.place, quote_ident(a.attname), format('new.%s::%s operator(%s.%%s) %%s::%2$s',
-    replace(quote_ident(a.attname), '%', '%%'), replace(format_type(t.id, -1), '%', '%%'),
-    c.opcnamespace::regnamespace)
+  select k.place, quote_ident(a.attname),
+    format('new.%s::%s operator(%s.%%s) %%s::%2$s',
+      replace(quote_ident(a.attname), '%', '%%'),
+      replace(format_type(t.id, -1), '%', '%%'),
+      c.opcnamespace::regnamespace)
   from pg_index i
-  cross join lateral unnest(i.indkey::smallint[], i.indclass::oid[]) with ordinality k(number,
-    class, place)
+  cross join lateral unnest(i.indkey::smallint[], i.indclass::oid[])
+    with ordinality k(number, class, place)
   join pg_attribute a on a.attrelid = i.indrelid and a.attnum = k.number
   join pg_opclass c on c.oid = k.class
   cross join lateral {schema}.watch_type(relation, a.attname) t
@@ -34,7 +40,9 @@ create or replace function {schema}.check_snapshot_key(relation regclass) return
   select {schema}.refuse('PR002', 'table',
     format('table: the primary key of %s has no order, in which its rows could be read', relation),
     'Give the table an ordinary primary key, and keep this one as a unique constraint.')
-  from pg_index i join pg_class c on c.oid = i.indexrelid join pg_am m on m.oid = c.relam
+  from pg_index i
+  join pg_class c on c.oid = i.indexrelid
+  join pg_am m on m.oid = c.relam
   where i.indrelid = relation and i.indisprimary and m.amname <> 'btree'
 $$;
 
@@ -44,42 +52,51 @@ create or replace function {schema}.snapshot_keys(
   relation regclass, s {schema}.watch_snapshot, keys_max integer, out keys jsonb)
   language plpgsql set enable_sort = off set enable_bitmapscan = off as $$
 declare
-  names text;
-  texts text;
+  key_columns text;
+  key_texts text;
   compares text[];
   ranges text[];
-  equal text;
+  prefix text;
 begin
-  select string_agg(k.name, ', ' order by k.place), array_agg(k.compares order by k.place),
+  select string_agg(k.name, ', ' order by k.place),
+      array_agg(k.compares order by k.place),
       string_agg(format('format(''%%s'', k.%s)', k.name), ', ' order by k.place)
-    into names, compares, texts from {schema}.snapshot_key(relation) k;
+    into key_columns, compares, key_texts
+    from {schema}.snapshot_key(relation) k;
 
-  -- Builds one range for each key column, because a row comparison can name only one operator.
-  equal := format(compares[1], '<=', quote_nullable(s.last_value));
+  -- A row comparison can name only one operator, so each key column gets a range of its own:
+  -- `(a, b) > (1, 2)` becomes `a > 1`, and `a = 1 and b > 2`. All end at the last value.
+  prefix := format(compares[1], '<=', quote_nullable(s.last_value));
   for place in 1..coalesce(cardinality(s.after_key), 0) loop
     ranges := ranges
-      || (equal || ' and ' || format(compares[place], '>', quote_literal(s.after_key[place])));
-    equal := equal || ' and ' || format(compares[place], '=', quote_literal(s.after_key[place]));
+      || (prefix || ' and ' || format(compares[place], '>', quote_literal(s.after_key[place])));
+    prefix := prefix || ' and ' || format(compares[place], '=', quote_literal(s.after_key[place]));
   end loop;
 
+  -- Reads the first keys of each range, and keeps the first of them all.
   execute (
     select format(
       'select to_jsonb(array(select array[%s] from (select * from (%s) k order by %s limit $1) k))',
-      texts, string_agg(format('(select %s from %s new where %s order by %1$s limit $1)', names,
-        relation, r), ' union all '), names)
-    from unnest(coalesce(ranges, array[equal])) r) into keys using keys_max;
+      key_texts,
+      string_agg(
+        format('(select %s from %s new where %s order by %1$s limit $1)',
+          key_columns, relation, condition),
+        ' union all '),
+      key_columns)
+    from unnest(coalesce(ranges, array[prefix])) condition)
+  into keys using keys_max;
 end
 $$;
 
 -- Raises PR010 if a backlog may be over half its limit. A snapshot leaves the other half to the
--- application's own events.
+-- application's own events. Every event since the last measurement counts as part of the backlog.
 create or replace function {schema}.check_snapshot_room(type text, tenants text[]) returns void
   language sql as $$
   select {schema}.refuse('PR010', l.scope, 'the backlog is over half its limit')
   from {schema}.backlog_limit l
   where l.name = any (case l.scope when 'type' then array[type] else tenants end)
-    and l.backlog + (
-      select q.last_value from {schema}.event_seq q) - l.counted_seq > l.backlog_max / 2
+    and l.backlog + (select q.last_value from {schema}.event_seq q) - l.counted_seq
+      > l.backlog_max / 2
 $$;
 
 -- Records the events of a piece. Like the events of triggers, they are never refused for violating
@@ -91,6 +108,7 @@ declare
   at timestamptz := clock_timestamp();
 begin
   perform {schema}.check_snapshot_room(w.type, tenants);
+
   with events as (
     insert into {schema}.event (seq, occurred_at, id, type, subject, key, tenant, data)
     select nextval('{schema_in_literal}.event_seq'), at, {schema}.event_id(at), w.type,
@@ -100,39 +118,51 @@ begin
     returning seq
   )
   insert into {schema}.owed (seq, occurred_at) select e.seq, at from events e;
+
   perform {schema}.wake_relay('owed');
 end
 $$;
 
 -- Opens a cursor that locks each row of `keys` as it is fetched, and then waits for the lock on the
--- first row. `data` is null for a row that is locked or gone, or so large that no other row should
--- stay locked while it is read. Unless `whole` is set, `data` omits the column values.
+-- first row. `data` is null for a row that is locked or gone. It is also null for any row but the
+-- first that has a value of 64 kB or more, so that no other row stays locked while that is read.
+-- Unless `whole` is set, `data` omits the column values.
 create or replace function {schema}.snapshot_cursor(
   w {schema}.watch, relation regclass, names jsonb, keys jsonb, whole boolean, out rows refcursor)
   language plpgsql as $$
 declare
-  e record := {schema}.watch_event(w, relation, names, 'SNAPSHOT', whole);
-  locked_row text := (select format('from %s new where %s for share', relation,
+  event record := {schema}.watch_event(w, relation, names, 'SNAPSHOT', whole);
+
+  -- The clauses that find and lock the row whose key is `k.position`.
+  locked_row text := (
+    select format('from %s new where %s for share', relation,
       string_agg(format(k.compares, '=', format('(k.position ->> %s)', k.place - 1)), ' and '))
     from {schema}.snapshot_key(relation) k);
-  sizes text := (select string_agg(format(', pg_column_size(new.%I)', n.value), '')
-    from jsonb_each_text(names) n where w.include in ('new', 'both'));
+
+  sizes text := (
+    select string_agg(format(', pg_column_size(new.%I)', n.value), '')
+    from jsonb_each_text(names) n
+    where w.include in ('new', 'both'));
 begin
   if w.timer is not null then
-    e.data := {schema}.timer_expression(w, relation, names, 'new', whole);
+    event.data := {schema}.timer_expression(w, relation, names, 'new', whole);
   end if;
 
   open rows no scroll for execute format(
-    'select k.position, r.* from jsonb_array_elements($1) with ordinality k(position, place) left join lateral (
-      select %s as subject, %s as key, %s as tenant, case when k.place = 1 or greatest(0%s) < 64000 then %s end as data
-      %s skip locked) r on true', e.subject, e.key, e.tenant, sizes, e.data, locked_row) using keys;
+    'select k.position, r.*
+    from jsonb_array_elements($1) with ordinality k(position, place) left join lateral (
+      select %s as subject, %s as key, %s as tenant,
+        case when k.place = 1 or greatest(0%s) < 64000 then %s end as data
+      %s skip locked) r on true',
+    event.subject, event.key, event.tenant, sizes, event.data, locked_row) using keys;
+
   execute format('select from (select $1 -> 0) k(position), lateral (select %s) r', locked_row)
     using keys;
 end
 $$;
 
--- Records up to `rows_max` rows, or fewer if they are large or slow to read, and returns the new
--- position.
+-- Records up to `rows_max` rows, and returns the new position. It stops after 10 ms or 256 kB,
+-- because the rows stay locked until the piece commits.
 create or replace function {schema}.snapshot_rows(
   w {schema}.watch, relation regclass, names jsonb, s {schema}.watch_snapshot, rows_max integer,
   whole boolean)
@@ -147,9 +177,10 @@ declare
   payloads jsonb[];
   bytes integer := 0;
   one record;
-  last jsonb;
+  last_key jsonb;
 begin
   perform set_config('lock_timeout', '20ms', true);
+
   for place in 1..rows_max loop
     fetch rows into one;
     s.finished_at := case when not found then clock_timestamp() end;
@@ -157,24 +188,26 @@ begin
     if not {schema}.is_short(one.data) and {schema}.watch_is_large(one.data) then
       one.data := one.data - 'new' || '{"values_left_out": true}';
     end if;
+
     subjects[place] := one.subject;
     keys[place] := one.key;
     tenants[place] := one.tenant;
     payloads[place] := one.data;
     bytes := bytes + pg_column_size(one.data);
-    last := one.position;
+    last_key := one.position;
     exit when bytes > 256000 or clock_timestamp() > until;
   end loop;
   close rows;
 
-  if last is not null then
+  if last_key is not null then
     if w.timer is null then
       perform {schema}.snapshot_record(w, subjects, keys, tenants, payloads);
     else
       perform {schema}.timer_cover_piece(w, relation, payloads);
     end if;
-    select array(select jsonb_array_elements_text(last)), s.rows + cardinality(subjects),
-      clock_timestamp()
+
+    select array(select jsonb_array_elements_text(last_key)), s.rows + cardinality(subjects),
+        clock_timestamp()
       into s.after_key, s.rows, s.advanced_at;
   end if;
 
@@ -194,10 +227,10 @@ create or replace function {schema}.snapshot_position(
   returns {schema}.watch_snapshot language plpgsql as $$
 declare
   key text[] := {schema}.watch_key(relation);
-  definition bytea :=
-    sha256(convert_to(jsonb_build_array(w.subject, w.key, w.tenant, w.columns, w.include,
-    array(select k.compares from {schema}.snapshot_key(relation) k order by k.place))::text,
-      'UTF8'));
+  definition bytea := sha256(convert_to(
+    jsonb_build_array(w.subject, w.key, w.tenant, w.columns, w.include,
+      array(select k.compares from {schema}.snapshot_key(relation) k order by k.place))::text,
+    'UTF8'));
   child regclass;
 begin
   if {schema}.watch_misses_changes(w, names) then
@@ -210,13 +243,18 @@ begin
 
   perform {schema}.check_watched(relation);
   perform {schema}.check_snapshot_key(relation);
+
+  -- Estimates the rows, and looks for a child table that has another primary key.
   with recursive tree(id) as (
-    select relation::oid union
+    select relation::oid
+    union
     select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
   )
   select sum(c.reltuples) filter (where c.relkind = 'r' and c.reltuples > 0),
       min(c.oid) filter (where {schema}.watch_key(c.oid) <> key)
-    into s.estimated_rows, child from tree join pg_class c on c.oid = tree.id;
+    into s.estimated_rows, child
+    from tree
+    join pg_class c on c.oid = tree.id;
 
   if child is not null then
     perform {schema}.refuse('PR002', 'table',
@@ -231,7 +269,7 @@ begin
 end
 $$;
 
--- Returns a table's watch for a type.
+-- Returns a table's watch for a type, and raises an error if there is none.
 create or replace function {schema}.snapshot_watch(relation regclass, type text)
   returns {schema}.watch language plpgsql set search_path = pg_catalog, pg_temp as $$
 declare
@@ -253,13 +291,20 @@ create or replace function {schema}.snapshot_advance(
   language plpgsql as $$
 declare
   names jsonb := {schema}.watch_names(w, relation);
-  within_limits integer := (select min(l.backlog_max) / 4 from {schema}.backlog_limit l
+
+  -- A piece fills at most a quarter of the smallest backlog limit that may apply.
+  within_limits integer := (
+    select min(l.backlog_max) / 4
+    from {schema}.backlog_limit l
     where case l.scope when 'type' then l.name = w.type else w.tenant <> '' end);
-  -- A job takes longer to write than an event, and the rows are locked meanwhile.
+
+  -- A timer's pieces are smaller: a job takes longer to write than an event, and the rows are
+  -- locked meanwhile.
   within_time integer := case when w.timer is not null then 100 end;
   rows_max integer;
 begin
   s := {schema}.snapshot_position(w, relation, names, s);
+
   -- Waits longer for locks after 10 seconds without progress, because a row that is always locked
   -- can only be had by staying in its lock queue.
   if s.advanced_at < clock_timestamp() - interval '10 seconds' then
@@ -315,6 +360,7 @@ begin
     execute format('lock table %s in row share mode', relation);
     w := {schema}.snapshot_watch(relation, type);
     insert into {schema}.watch_snapshot (watch_id) values (w.id) on conflict do nothing;
+
     select * into s from {schema}.watch_snapshot n
     where n.watch_id = w.id and n.finished_at is null for update;
     if found then

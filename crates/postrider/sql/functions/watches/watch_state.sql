@@ -1,13 +1,14 @@
 -- The state of each watch: the one check behind lists, alerts and the doctor.
 
--- Returns the most serious fault of a watch, or nulls. `names` is the result of `watch_names`.
+-- Returns the most serious fault of a watch, or nulls. `names` is the result of `watch_names`, and
+-- `relation` that of `watch_table`. `Fault` in `src/model/capture.rs` explains each fault.
 create or replace function {schema}.watch_fault(
   w {schema}.watch, relation regclass, names jsonb, out fault text, out detail text)
   language plpgsql stable as $$
 declare
   watched text[] := array(
     select names ->> c from unnest({schema}.watch_columns(w, relation, names)) c where names ? c);
-  read text[] := array(select n.value from jsonb_each_text(names) n);
+  read_columns text[] := array(select n.value from jsonb_each_text(names) n);
   present text[] := {schema}.watch_all_columns(relation);
 begin
   if relation is null then
@@ -19,41 +20,67 @@ begin
     return;
   end if;
 
+  -- 60 = INSERT | DELETE | UPDATE | TRUNCATE
   select * into fault, detail
   from {schema}.trigger_fault(relation, {schema}.watch_function(w.id) || '()', 60);
+
+  -- Each candidate has a detail only if its fault applies.
   if fault is null then
-    select f.fault, f.detail into fault, detail from (values
-      -- A kind that has been declared again has lost its jobs.
-      (0, 'kind_deleted', case when w.timer is not null
-          and (({schema}.timer_kind({schema}.timer_kind_name(w))).created_at <= w.watched_at) is not true
-        then {schema}.timer_kind_name(w) end),
+    select f.fault, f.detail into fault, detail
+    from (values
+      -- A timer's kind is gone, or was declared again after the timer and so has lost its jobs.
+      (0, 'kind_deleted', case
+        when w.timer is not null
+          and (({schema}.timer_kind({schema}.timer_kind_name(w))).created_at <= w.watched_at)
+            is not true
+          then {schema}.timer_kind_name(w)
+        end),
+
+      -- A template or a timer has lost its column.
       (1, 'column_lost', (
-        select string_agg(distinct c.label, ', ') from (
+        select string_agg(distinct c.label, ', ')
+        from (
           select p from unnest({schema}.watch_parts(concat(w.subject, w.key, w.tenant))) p
           where not names ? p
           union all
           select w.columns[1]
           where w.timer is not null
-            and {schema}.timer_time_expression(w, relation, names, 'new') is null) c(label))),
+            and {schema}.timer_time_expression(w, relation, names, 'new') is null
+        ) c(label))),
+
       (2, 'changed_first', case when w.named_only and w.all_columns is not true
         then {schema}.watch_changers(relation) end),
+
       -- A new column has the name under which events still report a renamed one.
-      (3, 'name_reused', (select string_agg(p, ', ') from unnest(present) p
-        where (w.all_columns or names ? p) and p <> all (read))),
+      (3, 'name_reused', (
+        select string_agg(p, ', ')
+        from unnest(present) p
+        where (w.all_columns or names ? p) and p <> all (read_columns))),
+
       (4, 'nullable', (
         select string_agg(distinct a.attname::text, ', ')
         from unnest({schema}.watch_parts(concat(w.subject, w.key, w.tenant))) p(name)
         join pg_attribute a on a.attrelid = relation and a.attname = names ->> p.name
         where not a.attnotnull)),
-      (5, 'renamed', (select string_agg(n.key || ' is now ' || n.value, ', ' order by n.key)
-        from jsonb_each_text(names) n where n.key <> n.value)),
-      (6, 'dropped', (select string_agg(c, ', ') from unnest(w.columns) c
+
+      (5, 'renamed', (
+        select string_agg(n.key || ' is now ' || n.value, ', ' order by n.key)
+        from jsonb_each_text(names) n
+        where n.key <> n.value)),
+
+      (6, 'dropped', (
+        select string_agg(c, ', ')
+        from unnest(w.columns) c
         where w.all_columns is not true and not names ? c)),
-      -- The watch has the table's first columns in their order, so probably all were meant.
+
+      -- An older release did not store whether all columns were meant. They probably were if the
+      -- watch has the table's first columns in their order, and then the later ones are untracked.
       (7, 'not_followed',
         case when w.all_columns is null and watched = present[1:cardinality(watched)]
-        then nullif(array_to_string(present[cardinality(watched) + 1:], ', '), '') end)
-    ) f(place, fault, detail) where f.detail is not null order by f.place limit 1;
+          then nullif(array_to_string(present[cardinality(watched) + 1:], ', '), '') end)
+    ) f(place, fault, detail)
+    where f.detail is not null
+    order by f.place limit 1;
   end if;
 end
 $$;
@@ -66,7 +93,7 @@ create or replace function {schema}.watch_misses_changes(w {schema}.watch, names
 $$;
 
 -- Returns each watch's table, its columns and its fault. A table that was replaced is reported by
--- its name. `renamed` holds the old and the new name of each renamed column.
+-- its name. `renamed` has the old and the new name of each renamed column.
 create or replace function {schema}.watch_states()
   returns table (id integer, relation regclass, full_name text, columns text[], renamed text[],
     fault text, detail text)
@@ -74,7 +101,10 @@ create or replace function {schema}.watch_states()
   select w.id, c.oid::regclass,
     format('%I.%I', coalesce(n.nspname, w.schema_name), coalesce(c.relname, w.table_name)),
     {schema}.watch_columns(w, t.id, names),
-    array(select k.key || ' ' || k.value from jsonb_each_text(names) k where k.key <> k.value
+    array(
+      select k.key || ' ' || k.value
+      from jsonb_each_text(names) k
+      where k.key <> k.value
       order by k.key),
     f.fault, f.detail
   from {schema}.watch w

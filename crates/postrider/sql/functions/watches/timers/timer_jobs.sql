@@ -1,18 +1,27 @@
--- Sets, moves and cancels the job of a row that a timer follows.
+-- Sets, moves and cancels the job of a row that a timer tracks.
 --
--- These functions know a row as JSON: `ids` is its primary key as texts, `time` the timer's column,
--- and `arguments`, `key`, `tenant` and perhaps `deadline` are those of its job. The job is unique by
--- `ids`. Its header `postrider-timer` has the time for which it was set, and so has its key, which
--- outlasts the job's history.
+-- These functions get a row as its *description*, a JSON object. The parameter `followed` describes
+-- the row as it is, and `former` as it was before a change.
 --
--- The row's lock makes its writers take turns. A writer then changes the job, so a claim comes either
--- after its commit, or first. In the second case the job is left alone, and the writer sets a new
--- one. `tests/it/worlds/timer.world` tries each order.
+--   ids                     its primary key, as texts
+--   time                    the value of the timer's column
+--   arguments, key, tenant  those of its job
+--   deadline                when its job expires, if it does
+--
+-- The job is unique by `ids`, so each row has an entry in `unique_key`. The job's header
+-- `postrider-timer` has the time for which it was set. The unique key *remembers* that time too,
+-- because it outlasts the job's history.
+--
+-- The row's lock makes its writers take turns. A writer then changes the job, so a claim comes
+-- either after its commit, or first. In the second case the job is left alone, and the writer sets
+-- a new one. `tests/it/worlds/timer.world` tries each order.
 
--- Obsolete signatures, dropped in the transaction that replaces their callers.
+-- Signatures of version 0.3.0, dropped in the transaction that replaces their callers.
 drop function if exists {schema}.timer_cover({schema}.subscription, interval, timestamptz, jsonb),
+  {schema}.cancel_waiting_jobs(bigint[], text),
   {schema}.timer_cover_piece({schema}.watch, jsonb[]);
 
+-- Returns the name of a timer's job kind.
 create or replace function {schema}.timer_kind_name(w {schema}.watch) returns text
   language sql immutable as $$ select substr(w.type, length('timer:') + 1) collate "default" $$;
 
@@ -20,7 +29,8 @@ create or replace function {schema}.timer_kind_name(w {schema}.watch) returns te
 create or replace function {schema}.timer_shift(w {schema}.watch) returns interval
   language sql immutable as $$ select (w.timer ->> 'shift_ms')::bigint * interval '1 ms' $$;
 
--- Returns how long after a row's time both that and its job's due time have passed.
+-- Returns how long after a row's time it takes until that time and the job's due time have both
+-- passed. That is the shift for a job that is due after the time, and otherwise zero.
 create or replace function {schema}.timer_lag(w {schema}.watch) returns interval
   language sql immutable as $$ select greatest({schema}.timer_shift(w), interval '0') $$;
 
@@ -44,8 +54,8 @@ begin
 end
 $$;
 
--- Returns what `unique_identity` does for other jobs. No `enqueue` can have the same. It lacks the
--- tenant, so that a row still finds its job after that has changed.
+-- Returns what makes a row's job unique, as `unique_identity` does for other jobs. No `enqueue` can
+-- have the same. It lacks the tenant, so that a row still finds its job after that has changed.
 create or replace function {schema}.timer_identity(followed jsonb) returns jsonb
   language sql stable as $$
   select jsonb_build_array('', 'timer', followed -> 'ids')
@@ -58,9 +68,11 @@ create or replace function {schema}.timer_due_at(followed jsonb, shift interval)
   select case
     when (followed ->> 'time')::timestamptz < now() - interval '100 years' then now()
     when (followed ->> 'time')::timestamptz < now() + interval '100 years'
-      then greatest((followed ->> 'time')::timestamptz + shift, now()) end
+      then greatest((followed ->> 'time')::timestamptz + shift, now())
+  end
 $$;
 
+-- Returns whether a row's deadline has passed, so that its time gets no job.
 create or replace function {schema}.timer_has_expired(followed jsonb) returns boolean
   language sql stable as $$ select ((followed ->> 'deadline')::timestamptz <= now()) is true $$;
 
@@ -69,12 +81,13 @@ create or replace function {schema}.timer_has_expired(followed jsonb) returns bo
 create or replace function {schema}.timer_is_same_time(former timestamptz, written timestamptz)
   returns boolean language sql stable as $$
   select former is not distinct from written
-    or (written = date_trunc('milliseconds', former) or written = former::timestamptz(3)
+    or (written = date_trunc('milliseconds', former)
+      or written = former::timestamptz(3)
       or written = date_trunc('second', former)) is true
 $$;
 
--- Returns whether a remembered time stands for a row's time. It makes no sum with the row's, which
--- may be at the end of the calendar.
+-- Returns whether a remembered time is within `tolerance` of a row's time. It adds nothing to the
+-- row's time, which may be so late that a sum would overflow.
 create or replace function {schema}.timer_is_near(
   remembered timestamptz, row_time timestamptz, tolerance interval) returns boolean
   language sql stable as $$
@@ -82,13 +95,14 @@ create or replace function {schema}.timer_is_near(
     or row_time > remembered - tolerance and row_time < remembered + tolerance) is true
 $$;
 
--- Returns until when a key remembers its row's time. That is a day longer than comparisons rely on.
+-- Returns until when a unique key remembers its row's time. `timer_bounds` relies on 30 days, and
+-- one more is a margin.
 create or replace function {schema}.timer_kept_until(row_time timestamptz, due timestamptz)
   returns timestamptz language sql stable as $$
   select greatest(row_time, due) + interval '31 days'
 $$;
 
--- Notes in a row's key that its time has a job. `job_id` is used only if the row has no key yet.
+-- Notes in a row's unique key that its time has a job. `job_id` is used only for a new key.
 create or replace function {schema}.timer_remember(
   kind {schema}.subscription, followed jsonb, due timestamptz, job_id bigint) returns void
   language plpgsql as $$
@@ -98,7 +112,8 @@ declare
 begin
   insert into {schema}.unique_key as u
     (hash, job_id, enqueued_at, looked_at, timer_time, kept_until, portable_hash, tenant_hash)
-  values ({schema}.unique_hash(to_jsonb(kind.id), identity), timer_remember.job_id, now(), now(),
+  values (
+    {schema}.unique_hash(to_jsonb(kind.id), identity), timer_remember.job_id, now(), now(),
     row_time, {schema}.timer_kept_until(row_time, due),
     {schema}.unique_hash(to_jsonb(coalesce(kind.former_names[1], kind.name)), identity),
     hashtextextended(followed ->> 'tenant', 0))
@@ -106,11 +121,13 @@ begin
     set (timer_time, kept_until, tenant_hash)
       = (excluded.timer_time, excluded.kept_until, excluded.tenant_hash)
     where (u.timer_time, u.tenant_hash) is distinct from (excluded.timer_time, excluded.tenant_hash)
-      or u.kept_until is null or due > now() and u.kept_until < excluded.kept_until;
+      or u.kept_until is null
+      or due > now() and u.kept_until < excluded.kept_until;
 end
 $$;
 
--- Returns the newest job of a row, and then the earlier ones that may be unfinished.
+-- Returns the newest job of a row, and then the earlier ones that may be unfinished. Returns null
+-- if the row has no unique key.
 create or replace function {schema}.timer_job_ids(
   kind {schema}.subscription, followed jsonb, out ids bigint[]) language plpgsql as $$
 declare
@@ -118,50 +135,52 @@ declare
   own_hash bytea := {schema}.unique_hash(to_jsonb(kind.id), identity);
 begin
   select u.job_id || u.earlier_job_ids into ids from {schema}.unique_key u where u.hash = own_hash;
-  if not found and exists (select from {schema}.tenant_move m where m.is_target) then
+
+  -- The key may have come with a moved tenant, and is then stored under its portable hash.
+  if not found and {has_received_tenants} then
     perform {schema}.adopt_unique_key(own_hash,
       {schema}.unique_hash(to_jsonb(coalesce(kind.former_names[1], kind.name)), identity));
-    select u.job_id || u.earlier_job_ids into ids from {schema}.unique_key u where u.hash = own_hash;
+    select u.job_id || u.earlier_job_ids into ids
+      from {schema}.unique_key u where u.hash = own_hash;
   end if;
 end
 $$;
 
--- Locks and returns those of some jobs that wait for their time or for a retry. A job that runs or
--- has steps is not among them, because it may be the one that changes its row.
+-- Locks and returns the *waiting* jobs among `ids`: the pending ones without steps. A job that runs
+-- or has steps is left alone, because it may be the one that changes its row.
 create or replace function {schema}.lock_waiting_jobs(ids bigint[], out waiting bigint[])
   language plpgsql as $$
 declare
-  one bigint;
+  candidate_id bigint;
 begin
   waiting := '{}';
-  foreach one in array coalesce(ids, '{}') loop
-    perform from {schema}.job j where j.id = one and j.state = 'pending' for no key update;
+  foreach candidate_id in array coalesce(ids, '{}') loop
+    perform from {schema}.job j where j.id = candidate_id and j.state = 'pending' for no key update;
     continue when not found;
 
     -- A statement of its own sees the steps that the job has stored before it could be locked.
-    perform from {schema}.job_step s where s.job_id = one and s.name <> '' limit 1;
+    perform from {first_stored_step(job_id => candidate_id)};
     if not found then
-      waiting := waiting || one;
+      waiting := waiting || candidate_id;
     end if;
   end loop;
 end
 $$;
 
-drop function if exists {schema}.cancel_waiting_jobs(bigint[], text);
-
--- Cancels the waiting ones of some jobs, and returns how many they were. `words` replace the error
--- of an earlier attempt. Their keys forget their times, which have had no run.
+-- Cancels the waiting jobs among `ids`, and returns their number. `words` become their error, also
+-- in place of that of an earlier attempt. Their unique keys forget their times, which had no run.
 create or replace function {schema}.cancel_waiting_jobs(
   ids bigint[], why {schema}.end_reason, words text) returns integer language plpgsql as $$
 declare
   waiting bigint[] := {schema}.lock_waiting_jobs(ids);
-  one bigint;
+  waiting_id bigint;
 begin
-  foreach one in array waiting loop
-    update {schema}.job j set last_error = words where j.id = one and j.last_error is not null;
-    perform {schema}.cancel_enqueued(one, why, words);
+  foreach waiting_id in array waiting loop
+    update {schema}.job j set last_error = words
+      where j.id = waiting_id and j.last_error is not null;
+    perform {schema}.cancel_enqueued(waiting_id, why, words);
     update {schema}.unique_key u set timer_time = null, kept_until = null
-      where u.job_id = one and u.timer_time is not null;
+      where u.job_id = waiting_id and u.timer_time is not null;
   end loop;
   return cardinality(waiting);
 end
@@ -177,26 +196,24 @@ declare
   is_moving boolean := {schema}.tenant_is_moving(followed ->> 'tenant');
   was_waiting boolean;
 begin
-  -- An older snapshot may not show the row's job. Trying to take its key then fails with 40001.
+  -- The transaction's snapshot may be too old to show the row's job. Inserting its unique key then
+  -- raises a serialization failure. Otherwise the inserted key is deleted again.
   if ids is null and current_setting('transaction_isolation') <> 'read committed' then
     insert into {schema}.unique_key (hash, job_id, enqueued_at, looked_at)
       values (own_hash, 0, now(), now()) on conflict do nothing;
     delete from {schema}.unique_key u where u.hash = own_hash and u.job_id = 0;
   end if;
 
-  -- The job may still be on its way from another database. A claim without states asks
-  -- `tenant_pass_drop_duplicates` to cancel it.
+  -- The job may still be on its way from another database, and is then cancelled on arrival.
   if is_moving and ({schema}.tenant_moving()).is_target then
-    insert into {schema}.tenant_move_claim (job_id, portable_hash, states, replaces)
-      values (nextval('{schema_in_literal}.job_id_seq'),
-        {schema}.unique_hash(to_jsonb(coalesce(kind.former_names[1], kind.name)),
-          {schema}.timer_identity(followed)),
-        '{}', true);
+    {cancel_arriving_job(
+      portable_hash => {schema}.unique_hash(to_jsonb(coalesce(kind.former_names[1], kind.name)),
+        {schema}.timer_identity(followed)))};
   end if;
 
   was_waiting := {schema}.cancel_waiting_jobs(ids, 'obsolete', reason) > 0;
 
-  -- A row that leaves with its tenant still needs its memory in the other database.
+  -- A row that leaves with its tenant keeps its remembered time, for the other database.
   if ids is not null and not was_waiting and not is_moving then
     update {schema}.unique_key u set timer_time = null, kept_until = null
       where u.hash = own_hash and u.timer_time is not null;
@@ -223,7 +240,8 @@ begin
 end
 $$;
 
--- Inserts a job for a row. If it must be the `only_one`, returns false instead beside a waiting job.
+-- Inserts a job for a row, and returns true. If it must be the `only_one` and the row has a waiting
+-- job, returns false instead.
 create or replace function {schema}.timer_insert(
   kind {schema}.subscription, followed jsonb, due timestamptz, only_one boolean) returns boolean
   language plpgsql as $$
@@ -234,9 +252,12 @@ begin
   -- The lock comes before the id, as in `enqueue`.
   lock table only {schema}.job in row exclusive mode;
   new_id := nextval('{schema_in_literal}.job_id_seq');
+
+  -- With a `unique_for` of zero, the new job takes the unique key over from any other.
   if {schema}.claim_unique_job(kind.id, coalesce(kind.former_names[1], kind.name),
       {schema}.timer_identity(followed), new_id, '{pending}',
-      case when not only_one then interval '0' end, at, true, followed ->> 'tenant') is not null then
+      case when not only_one then interval '0' end, at, true, followed ->> 'tenant')
+      is not null then
     return false;
   end if;
 
@@ -266,7 +287,8 @@ begin
 end
 $$;
 
--- As in `enqueue`, notifies only if a relay is asleep. Jobs that are due later are found by polling.
+-- Wakes the engines for a job that is due now. As in `enqueue`, it notifies only if a relay is
+-- asleep. Jobs that are due later are found by polling.
 create or replace function {schema}.timer_wake() returns void language plpgsql as $$
 begin
   if current_setting('postrider.wake', true) is distinct from 'off'
@@ -285,13 +307,13 @@ $$;
 create or replace function {schema}.timer_move(kind_name text, followed jsonb, due timestamptz)
   returns boolean language plpgsql as $$
 declare
-  -- The version of the job that was found without steps. Only that version is moved.
+  -- The job as it was found without steps. It is moved only if its `xmin` is still the same.
   seen record;
   moved record;
   row_time timestamptz := followed ->> 'time';
   deadline timestamptz := followed ->> 'deadline';
   kept timestamptz := {schema}.timer_kept_until(row_time, due);
-  new_key uuid;
+  new_idempotency_key uuid;
 begin
   select j.id, j.xmin, j.headers ->> 'postrider-timer' as time into seen
     from {schema}.job j
@@ -302,16 +324,16 @@ begin
           from {schema}.subscription s where s.name = kind_name and s.deleted_at is null))
       and j.state = 'pending' and j.attempt = 0
       and ((j.key, j.tenant) = (followed ->> 'key', followed ->> 'tenant')) is true
-      and (select true from {schema}.job_step x where x.job_id = j.id and x.name <> '' limit 1) is null;
+      and (select true from {first_stored_step(job_id => j.id)}) is null;
 
   if not {schema}.timer_is_same_time(seen.time::timestamptz, row_time) then
-    new_key := gen_random_uuid();
+    new_idempotency_key := gen_random_uuid();
   end if;
 
   update {schema}.job j
     set due_at = due, start_by = deadline, arguments = followed -> 'arguments',
       headers = jsonb_build_object('postrider-timer', followed -> 'time'),
-      idempotency_key = coalesce(new_key, j.idempotency_key)
+      idempotency_key = coalesce(new_idempotency_key, j.idempotency_key)
     where j.id = seen.id and j.xmin = seen.xmin
     returning j.subscription_id, j.lane_id, j.due_at into moved;
   if not found then
@@ -320,7 +342,9 @@ begin
     {call_lanes(jobs => (select moved.subscription_id, moved.lane_id, moved.due_at))};
   end if;
 
-  update {schema}.unique_key u set timer_time = row_time, kept_until = kept where u.job_id = seen.id;
+  update {schema}.unique_key u set timer_time = row_time, kept_until = kept
+    where u.job_id = seen.id;
+
   if due <= clock_timestamp() then
     perform {schema}.timer_wake();
   end if;
@@ -328,8 +352,9 @@ begin
 end
 $$;
 
--- Replaces a row's waiting jobs with one that is due at that time. A row without any gets one if it
--- `needs_job`. Unless its time `is_new`, the retries of its earlier times go on.
+-- Replaces a row's waiting jobs with one that is `due` then. A row without a waiting job gets one
+-- only if it `needs_job`. Unless its time `is_new`, the jobs for its earlier times are spared, so
+-- that their retries go on.
 create or replace function {schema}.timer_replace(
   kind {schema}.subscription, followed jsonb, due timestamptz, needs_job boolean, is_new boolean)
   returns void language plpgsql as $$
@@ -337,14 +362,16 @@ declare
   ids bigint[];
   earlier_ids bigint[] := '{}';
 begin
-  -- The next round finds a running job that has failed meanwhile.
+  -- A running job may fail meanwhile, and then waits for its retry. The insert is refused beside
+  -- it, and the next turn of the loop cancels it.
   loop
     ids := {schema}.timer_job_ids(kind, followed);
     if ids is not null and not is_new then
       earlier_ids := array(
         select j.id from {schema}.job j
-        where j.id = any(ids) and not {schema}.timer_is_same_time(
-          (j.headers ->> 'postrider-timer')::timestamptz, (followed ->> 'time')::timestamptz));
+        where j.id = any(ids)
+          and not {schema}.timer_is_same_time(
+            (j.headers ->> 'postrider-timer')::timestamptz, (followed ->> 'time')::timestamptz));
       ids := array(select unnest(ids) except select unnest(earlier_ids));
     end if;
 
@@ -367,7 +394,7 @@ end
 $$;
 
 -- Returns whether a job that has not been tried yet differs from its row, or from its `due` time if
--- that is given. A snooze takes `attempt` back to zero.
+-- that is given.
 create or replace function {schema}.timer_needs_adjusting(
   job_id bigint, followed jsonb, due timestamptz) returns boolean language plpgsql stable as $$
 begin
@@ -380,11 +407,15 @@ begin
   if not found then
     return false;
   end if;
-  return not exists (select from {schema}.job_attempt a where a.job_id = timer_needs_adjusting.job_id);
+
+  -- A snooze takes `attempt` back to zero, so only `job_attempt` shows that the job was tried.
+  return not exists (
+    select from {schema}.job_attempt a where a.job_id = timer_needs_adjusting.job_id);
 end
 $$;
 
--- Brings the job of a row up to date, although its time has not changed. It creates no further run.
+-- Updates the waiting job of a row whose time has not changed, as for a new key or shift. A time
+-- that has had its run gets no other.
 create or replace function {schema}.timer_adjust(
   kind {schema}.subscription, followed jsonb, due timestamptz, job_id bigint) returns void
   language plpgsql as $$
@@ -408,7 +439,7 @@ begin
     return null;
   end if;
 
-  -- Whoever is cancelling the job clears its key too.
+  -- Waits for a transaction that is cancelling the job, because that clears the remembered time.
   perform {schema}.lock_waiting_jobs(ids);
   return (
     select u.job_id from {schema}.unique_key u
@@ -417,46 +448,55 @@ begin
 end
 $$;
 
--- Follows any change of a row. `former` is null for an insert, and `followed` for a delete.
+-- Applies any change of a row to its job. `former` is null for an insert, and `followed` for a
+-- delete.
 create or replace function {schema}.timer_change(
   kind {schema}.subscription, shift interval, former jsonb, followed jsonb) returns void
   language plpgsql as $$
 declare
   due timestamptz := {schema}.timer_due_at(followed, shift);
-  is_new boolean := not {schema}.timer_is_same_time(
+  is_new_time boolean := not {schema}.timer_is_same_time(
     (former ->> 'time')::timestamptz, (followed ->> 'time')::timestamptz);
   had_time boolean := former ->> 'time' is not null;
   served_by bigint;
   needs_job boolean;
 begin
-  if not is_new and former - '{time,deadline}'::text[] = followed - '{time,deadline}'::text[] then
+  -- Nothing that concerns the job has changed.
+  if not is_new_time
+      and former - '{time,deadline}'::text[] = followed - '{time,deadline}'::text[] then
     return;
-  elsif due is not null and not (had_time and is_new) then
+  -- The row keeps its time, or gets its first. Either time may have had a job already.
+  elsif due is not null and not (had_time and is_new_time) then
     served_by := {schema}.timer_served_by(kind, case when had_time then former else followed end);
   end if;
 
-  -- A delete or a null makes a timer forget a row's time. So this one is a copy: it was restored, has
-  -- moved here, or fills a column that replaces the timer's.
+  -- A delete or a null makes a timer forget a row's time. So a first time that is remembered is a
+  -- copy: its row was restored or has moved here, or a new column replaces the timer's.
   if not had_time and served_by is not null then
     perform {schema}.timer_adjust(kind, followed, due, served_by);
     return;
-  elsif is_new and {schema}.timer_has_expired(followed) then
+  elsif is_new_time and {schema}.timer_has_expired(followed) then
     due := null;
   end if;
 
   -- A time that stays the same needs a job only if a snapshot has yet to give it one.
-  needs_job := is_new or served_by is null and due > clock_timestamp();
+  needs_job := is_new_time or served_by is null and due > clock_timestamp();
+
+  -- The former job goes if the row needs none any more, or has another primary key. In the second
+  -- case a waiting job is set again under the new key.
   if former is not null and (due is null or former -> 'ids' <> followed -> 'ids') then
-    needs_job := {schema}.timer_cancel(kind, former, case
-      when followed is null then 'its row was deleted'
-      when followed ->> 'time' is not null and {schema}.timer_has_expired(followed)
-        then 'its row has a time that has long passed'
-      when due is null then 'its row has no time any more'
-      else 'its row has changed' end) or needs_job;
+    needs_job := {schema}.timer_cancel(kind, former,
+      case
+        when followed is null then 'its row was deleted'
+        when followed ->> 'time' is not null and {schema}.timer_has_expired(followed)
+          then 'its row has a time that has long passed'
+        when due is null then 'its row has no time any more'
+        else 'its row has changed'
+      end) or needs_job;
   end if;
 
   if due is not null then
-    perform {schema}.timer_replace(kind, followed, due, needs_job, is_new);
+    perform {schema}.timer_replace(kind, followed, due, needs_job, is_new_time);
     perform {schema}.timer_remember(kind, followed, due, served_by) where served_by is not null;
   end if;
 end

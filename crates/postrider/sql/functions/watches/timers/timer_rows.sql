@@ -1,20 +1,21 @@
 -- Compares the rows of a timer's table with their jobs: the snapshot mends what differs, and the
--- doctor reports it.
+-- doctor reports it. `timer_jobs.sql` explains a row's description, the parameter `followed`.
 --
 -- A row's `unique_key` remembers the time for which it last got a job, until 31 days after that
--- time has passed. A row that has another time is owed a job, except where `watch_snapshot` says
--- otherwise:
+-- time has passed. A row that has another time is owed a job, except where the timer's *bounds* in
+-- `watch_snapshot` say otherwise:
 --
---   since            earlier times had passed before the timer followed them
+--   since            earlier times had passed before the timer tracked them
 --   forgotten_from,  the times in this range may have had runs that no key remembers. It reaches at
 --   forgotten_until  least to those that passed 30 days ago.
---   memory_form      what the keys depended on when a snapshot last finished. While that differs or is
---                    missing, every time that has fallen due counts as forgotten.
+--   memory_form      the `timer_memory_form` when a snapshot last finished. While that differs or
+--                    is missing, every time that has fallen due counts as forgotten.
 --
 -- So in doubt a run is left out, and never repeated.
 
--- Returns what a row's key and remembered time depend on, besides the row. A value has the same
--- text in each of the `plain` types.
+-- Returns what a row's unique key and remembered time depend on, besides the row's values: the
+-- kind, the time's zone and type, and the order and types of the primary key's columns. The `plain`
+-- types count as one, because a value has the same text in each.
 create or replace function {schema}.timer_memory_form(w {schema}.watch, relation regclass)
   returns jsonb language sql stable as $$
   select jsonb_build_object(
@@ -28,7 +29,8 @@ create or replace function {schema}.timer_memory_form(w {schema}.watch, relation
           else format_type(t.id, null) end
       from unnest({schema}.watch_key(relation)) with ordinality k(name, place)
       join pg_attribute a on a.attrelid = relation and a.attname = k.name
-      cross join lateral {schema}.watch_type(relation, k.name) t order by k.place))
+      cross join lateral {schema}.watch_type(relation, k.name) t
+      order by k.place))
 $$;
 
 -- Returns whether other columns have become the primary key since a timer's triggers were made.
@@ -40,47 +42,48 @@ create or replace function {schema}.timer_has_other_key(w {schema}.watch, relati
       select c.label from {schema}.watch_altered_columns(w, relation) c where c.is_dropped))
 $$;
 
--- Returns a timer's row of `watch_snapshot`, with the bounds that hold at this moment. Its form
--- has a `new_time_type` if the time column has got one since.
+-- Returns a timer's row of `watch_snapshot`, with the bounds that apply at this moment. Its
+-- `memory_form` gains a `new_time_type` if the time column has another type by now.
 create or replace function {schema}.timer_bounds(
   w {schema}.watch, relation regclass, out bounds {schema}.watch_snapshot)
   language plpgsql stable as $$
 declare
+  -- The latest time that has passed together with its job's due time.
   passed timestamptz := now() - {schema}.timer_lag(w);
   form jsonb := {schema}.timer_memory_form(w, relation);
 begin
   select * into bounds from {schema}.watch_snapshot s where s.watch_id = w.id;
+
+  -- A time whose job would have expired is owed none.
   bounds.since := greatest(coalesce(bounds.since, passed), now() - {schema}.timer_expiry(w));
   bounds.forgotten_from := coalesce(bounds.forgotten_from, bounds.since);
-  bounds.forgotten_until := greatest(bounds.forgotten_until, passed - interval '30 days',
+
+  -- Unique keys of another form cannot be found, so all that has fallen due is forgotten then. A
+  -- new type of the time alone does no harm, because `timer_judge` allows for it.
+  bounds.forgotten_until := greatest(
+    bounds.forgotten_until,
+    passed - interval '30 days',
     case when bounds.memory_form - 'time_type' is distinct from form - 'time_type'
         or {schema}.timer_has_other_key(w, relation)
       then now() - {schema}.timer_shift(w) end);
+
   bounds.memory_form := bounds.memory_form || jsonb_build_object(
     'new_time_type', nullif(form -> 'time_type', bounds.memory_form -> 'time_type'));
 end
 $$;
 
--- Returns when a tenant's work came from another database. That is `infinity` while it moves and
--- after it has left, and `-infinity` if it has never moved.
-create or replace function {schema}.tenant_arrival(tenant text) returns timestamptz
-  language plpgsql stable as $$
-begin
-  return coalesce((
-    select coalesce(case when m.is_target then m.finished_at end, 'infinity')
-    from {schema}.tenant_move m where m.tenant_hash = sha256(convert_to(tenant_arrival.tenant, 'UTF8'))
-    order by m.started_at desc limit 1), '-infinity');
-end
-$$;
-
--- Returns whether two times differ as one does that is read in two zones: by quarters of an hour.
-create or replace function {schema}.timer_is_zones_apart(remembered timestamptz, row_time timestamptz)
+-- Returns whether two times could be one clock time in two zones. Zones are less than 27 hours
+-- apart, and differ by multiples of 15 minutes, which are 900 seconds. A second is allowed for
+-- rounding.
+create or replace function {schema}.timer_is_zones_apart(
+  remembered timestamptz, row_time timestamptz)
   returns boolean language sql stable as $$
   select case when {schema}.timer_is_near(remembered, row_time, '27 hours')
     then (abs(extract(epoch from row_time - remembered)) + 1) % 900 < 2 else false end
 $$;
 
--- Judges a row. The `verdict` is one of these:
+-- Judges whether a row has the job that it should have. `newest_id` is the job that its unique key
+-- names. The `verdict` is one of these:
 --
 --   served    its time has a job, or has had one
 --   missing   its time is owed a job
@@ -102,14 +105,17 @@ declare
   remembered timestamptz;
   is_waiting boolean;
 begin
+  -- The row's tenant is moving or has left.
   if arrival = 'infinity' then
     verdict := 'exempt';
     return;
   end if;
 
   -- The key of a tenant that has moved here is under its portable hash, until a write adopts it.
-  select u.job_id, u.timer_time into newest_id, remembered from {schema}.unique_key u
-    where u.hash = any(array[{schema}.unique_hash(to_jsonb(kind.id), identity),
+  select u.job_id, u.timer_time into newest_id, remembered
+    from {schema}.unique_key u
+    where u.hash = any(array[
+      {schema}.unique_hash(to_jsonb(kind.id), identity),
       case when arrival > '-infinity' then {schema}.unique_hash(
         to_jsonb(coalesce(kind.former_names[1], kind.name)), identity) end])
     order by u.enqueued_at desc limit 1;
@@ -122,21 +128,34 @@ begin
 
   verdict := case
     when has_time and {schema}.timer_is_near(remembered, row_time, tolerance) then 'served'
-    -- PostgreSQL converts in the zone of the migration's session, which need not be the timer's.
+
+    -- The column has a new type. PostgreSQL converts in the zone of the migration's session, which
+    -- need not be the timer's. A date also loses the time of day, so it may be 27 + 24 hours off.
     when has_time and is_waiting is not true and new_time_type is not null
-      and case new_time_type when 'date' then {schema}.timer_is_near(remembered, row_time, '51 hours')
-        else {schema}.timer_is_zones_apart(remembered, row_time) end then 'served'
+      and case new_time_type
+        when 'date' then {schema}.timer_is_near(remembered, row_time, '51 hours')
+        else {schema}.timer_is_zones_apart(remembered, row_time)
+      end
+      then 'served'
+
     when is_waiting then
       case when has_time and row_time >= bounds.since then 'outdated' else 'needless' end
-    when has_time and row_time >= bounds.since and row_time >= arrival - {schema}.timer_shift(w)
+
+    -- A job that fell due before its tenant arrived was the other database's to run.
+    when has_time
+      and row_time >= bounds.since
+      and row_time >= arrival - {schema}.timer_shift(w)
       and not (row_time >= bounds.forgotten_from and row_time < bounds.forgotten_until)
       then 'missing'
-    else 'exempt' end;
+
+    else 'exempt'
+  end;
 end
 $$;
 
--- Returns the time of a job whose key has none, as when version 0.3.0 has set it. A job that the
--- timer has cancelled has not served its time. An erased one is `assumed` to have the row's.
+-- Returns the time of a job whose unique key remembers none, as when version 0.3.0 has set it.
+-- Returns null for a job that the timer has cancelled, which has not served its time. An erased job
+-- has lost its header, and counts as having the `assumed` time.
 create or replace function {schema}.timer_time_of_job(job_id bigint, assumed timestamptz)
   returns timestamptz language plpgsql stable as $$
 begin
@@ -156,31 +175,31 @@ create or replace function {schema}.timer_cover_piece(
 declare
   kind {schema}.subscription := {schema}.timer_kind({schema}.timer_kind_name(w));
   bounds {schema}.watch_snapshot := {schema}.timer_bounds(w, relation);
-  followed jsonb;
+  description jsonb;
   judged record;
   due timestamptz;
 begin
-  foreach followed in array piece loop
-    judged := {schema}.timer_judge(kind, w, bounds, followed);
+  foreach description in array piece loop
+    judged := {schema}.timer_judge(kind, w, bounds, description);
     continue when judged.verdict = 'exempt';
 
-    -- A key that has moved here is adopted first.
-    perform {schema}.timer_job_ids(kind, followed) where judged.newest_id is not null;
-    due := {schema}.timer_due_at(followed, {schema}.timer_shift(w));
+    -- Adopts a unique key that has come with a moved tenant, which `timer_job_ids` does in passing.
+    perform {schema}.timer_job_ids(kind, description) where judged.newest_id is not null;
+    due := {schema}.timer_due_at(description, {schema}.timer_shift(w));
 
     if judged.verdict = 'served' then
-      perform {schema}.timer_adjust(kind, followed, due, judged.newest_id);
+      perform {schema}.timer_adjust(kind, description, due, judged.newest_id);
     elsif judged.verdict = 'needless' then
-      perform {schema}.timer_cancel(kind, followed, 'its row has changed');
+      perform {schema}.timer_cancel(kind, description, 'its row has changed');
     elsif judged.verdict = 'missing'
-        or not {schema}.timer_move(kind.name collate "default", followed, due) then
-      perform {schema}.timer_replace(kind, followed, due, true, true);
+        or not {schema}.timer_move(kind.name collate "default", description, due) then
+      perform {schema}.timer_replace(kind, description, due, true, true);
     end if;
   end loop;
 end
 $$;
 
--- Notes that a snapshot has looked at every row, so that all keys are of the present form.
+-- Notes that a snapshot has looked at every row, so that all unique keys have the present form.
 create or replace function {schema}.timer_note_covered(w {schema}.watch, relation regclass)
   returns void language sql as $$
   update {schema}.watch_snapshot s
@@ -190,27 +209,36 @@ create or replace function {schema}.timer_note_covered(w {schema}.watch, relatio
   where s.watch_id = w.id
 $$;
 
--- Returns those of some jobs whose rows are gone, or have got a job in their place under another
--- primary key. A job that has had an attempt keeps its arguments through a rename of that key, and
--- then cannot be judged.
+-- Returns the *orphans* among the jobs `ids`: those whose rows are gone, or have got another job in
+-- their place under a changed primary key. Jobs of a tenant that is moving or has left are spared.
+--
+-- A job's arguments find its row. One that has had an attempt keeps its arguments when a column of
+-- the key is renamed, and is spared if they no longer fit.
 create or replace function {schema}.timer_orphans(
   w {schema}.watch, relation regclass, ids bigint[], out orphans bigint[])
   language plpgsql stable as $$
 declare
-  labels text[] := ({schema}.watch_key_labels(relation, {schema}.watch_names(w, relation))).labels;
+  labels text[] :=
+    ({schema}.watch_key_labels(relation, {schema}.watch_names(w, relation))).labels;
   half integer := cardinality(ids) / 2;
   finds_row text;
   key_texts text;
 begin
-  select string_agg(format(k.compares, '=', format('(j.arguments ->> %L)', labels[k.place])), ' and '),
+  select
+      string_agg(
+        format(k.compares, '=', format('(j.arguments ->> %L)', labels[k.place])), ' and '),
       string_agg(format('format(''%%s'', new.%s)', k.name), ', ' order by k.place)
-    into finds_row, key_texts from {schema}.snapshot_key(relation) k;
+    into finds_row, key_texts
+    from {schema}.snapshot_key(relation) k;
 
+  -- The subquery in `coalesce` is null if the row is gone. Otherwise it tells whether the job is
+  -- untried, and the row's unique key names only other jobs.
   execute format($query$
     select array(
       select j.id from %1$s.job j
       where j.id = any($1) and %1$s.tenant_arrival(j.tenant) < 'infinity'
-        and (j.arguments ?& $2 or not exists (select from %1$s.job_attempt a where a.job_id = j.id))
+        and (j.arguments ?& $2
+          or not exists (select from %1$s.job_attempt a where a.job_id = j.id))
         and coalesce((
           select j.attempt = 0 and exists (
             select from %1$s.unique_key u
@@ -221,14 +249,19 @@ begin
       order by j.id)$query$, {schema_literal}, relation, finds_row, key_texts)
     into orphans using ids, labels;
 exception when data_exception then
-  -- Some job's arguments do not fit the key's new type.
-  orphans := case when half = 0 then ids else {schema}.timer_orphans(w, relation, ids[1 : half])
-    || {schema}.timer_orphans(w, relation, ids[half + 1:]) end;
+  -- Some job's arguments do not fit the key's new type, so it is an orphan. Halving the list finds
+  -- out which.
+  orphans := case
+    when half = 0 then ids
+    else {schema}.timer_orphans(w, relation, ids[1 : half])
+      || {schema}.timer_orphans(w, relation, ids[half + 1:])
+  end;
 end
 $$;
 
 -- Cancels the jobs whose rows have gone without a trigger firing, among the 2,000 jobs `after` an
 -- id. Those that are due are left to run. Returns the id after which to go on, or null at the end.
+-- If something is locked, it returns `after`, so that the same jobs are read again.
 create or replace function {schema}.timer_sweep(kind text, after bigint, out last bigint)
   language plpgsql
   set search_path = pg_catalog, pg_temp set row_security = off set lock_timeout = '50ms'
@@ -245,12 +278,14 @@ begin
   end if;
 
   select case when count(*) = 2000 then max(j.id) end,
-      array_agg(j.id) filter (where j.subscription_id = kind_id and j.headers ? 'postrider-timer'
-        and j.state = 'pending' and j.due_at > now())
+      array_agg(j.id) filter (
+        where j.subscription_id = kind_id and j.headers ? 'postrider-timer'
+          and j.state = 'pending' and j.due_at > now())
     into last, ids
     from (select * from {schema}.job n where n.id > after order by n.id limit 2000) j;
 
-  -- A writer that brings a row back locks its job too, so the second look is certain.
+  -- Judges the jobs again once they are locked. A writer that brings a row back locks its job too,
+  -- so the second result is certain.
   ids := {schema}.lock_waiting_jobs({schema}.timer_orphans(w, relation, ids));
   perform {schema}.cancel_waiting_jobs(
     {schema}.timer_orphans(w, relation, ids), 'obsolete', 'its row was deleted');
@@ -278,7 +313,8 @@ create or replace function {schema}.timer_sample(
   language plpgsql stable as $$
 declare
   described text := format('select %s as followed from %s new',
-    {schema}.timer_expression(w, relation, {schema}.watch_names(w, relation), 'new', true), relation);
+    {schema}.timer_expression(w, relation, {schema}.watch_names(w, relation), 'new', true),
+    relation);
   estimated_rows double precision;
 begin
   execute format('select count(*) <= $1 from (select from %s limit $1 + 1) t', relation)
@@ -288,25 +324,39 @@ begin
     return;
   end if;
 
+  -- A table without statistics is assumed to have 80 bytes per row.
   with recursive tree(id) as (
     select relation::oid
     union
     select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
   )
   select sum(case when c.reltuples > 0 then c.reltuples else pg_relation_size(c.oid) / 80 end)
-    into estimated_rows from tree join pg_class c on c.oid = tree.id and c.relkind = 'r';
+    into estimated_rows
+    from tree
+    join pg_class c on c.oid = tree.id and c.relkind = 'r';
 
-  query := format('(%1$s order by %2$s limit %3$s) union (%1$s tablesample system (%4$s) limit %5$s)',
+  query := format(
+    '(%1$s order by %2$s limit %3$s) union (%1$s tablesample system (%4$s) limit %5$s)',
     described,
     (select string_agg(format('new.%s desc', k.name), ', ' order by k.place)
      from {schema}.snapshot_key(relation) k),
-    rows_max / 2, 50 * rows_max / greatest(estimated_rows, rows_max), rows_max);
+    rows_max / 2,
+    -- The percentage of pages that has half of `rows_max` rows.
+    50 * rows_max / greatest(estimated_rows, rows_max),
+    rows_max);
 end
 $$;
 
--- Compares about `rows_max` rows with their jobs, and the next `rows_max` jobs with their rows, in
--- one snapshot. `examples` are the keys of some that differ. All is null if the table cannot be
--- read. Unless the timer `has_memory`, it takes every time that has fallen due for served.
+-- For the doctor: compares about `rows_max` rows with their jobs, and the next `rows_max` jobs with
+-- their rows, in one snapshot. `rows` is null if the table cannot be read.
+--
+--   rows        how many rows were compared
+--   is_whole    whether these were all rows and jobs
+--   missing     the rows that are owed a job, of which `overdue` should have run by now
+--   outdated    the rows whose waiting job differs from them
+--   orphaned    the jobs whose rows are gone
+--   examples    the keys of up to five of these
+--   has_memory  false if every time that has fallen due had to be taken for served
 create or replace function {schema}.timer_compare(watch_id integer, rows_max integer,
   out rows bigint, out is_whole boolean, out missing bigint, out overdue bigint,
   out outdated bigint, out orphaned bigint, out examples text[], out has_memory boolean)
@@ -321,7 +371,8 @@ declare
   sample record;
   ids bigint[];
 begin
-  -- A caller with the owner's rights gains nothing if the table's code runs with them.
+  -- Reading the table may run its owner's code with the rights of Postrider's owner. That is
+  -- harmless only if the caller or the table's owner has those rights already.
   if relation is null or {schema}.watch_key(relation) = '{}'
       or not (pg_has_role(session_user, current_user, 'member')
         or {schema}.timer_may_read(relation)) then
@@ -331,6 +382,7 @@ begin
   has_memory := exists (
     select from {schema}.watch_snapshot s where s.watch_id = w.id and s.memory_form is not null);
   sample := {schema}.timer_sample(w, relation, least(rows_max, 100000));
+
   execute format($query$
     select count(*), count(*) filter (where v.fault = 'missing'),
       count(*) filter (where v.fault = 'missing' and %1$s.timer_due_at(r.followed, $4) <= now()),
@@ -355,7 +407,8 @@ begin
 
   ids := {schema}.timer_orphans(w, relation, ids);
   select count(*), examples || array_agg(j.key::text) into orphaned, examples
-    from {schema}.job j where j.id = any(ids) and {schema}.unique_state(j.id, j.state) = 'pending';
+    from {schema}.job j
+    where j.id = any(ids) and {schema}.unique_state(j.id, j.state) = 'pending';
   examples := array(select distinct e from unnest(examples) e order by 1 limit 5);
 exception when insufficient_privilege or lock_not_available or data_exception
     or feature_not_supported then

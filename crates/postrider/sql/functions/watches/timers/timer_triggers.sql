@@ -1,6 +1,7 @@
 -- Generates the trigger function of a timer, which hands the old and the new row to `timer_follow`.
 --
--- Like that of any watch it calls no foreign code, survives renames, and does not fail a write.
+-- Like the function of any watch, it calls no code of the table's owner, survives renames, and does
+-- not fail a write. `timer_jobs.sql` explains the *description* of a row that it builds.
 
 -- Returns the expression for a row's time, or null if the table has no such column any more.
 create or replace function {schema}.timer_time_expression(
@@ -15,29 +16,35 @@ begin
     return null;
   end if;
 
+  -- The column's value as text, which calls no cast of the table's owner.
   value := format('(%s #>> ''{}'')', {schema}.watch_value(relation, time_column, row_name));
   return case
     when type = 'timestamptz'::regtype then value || '::timestamptz'
-    -- The last years of these types have no instant, and stand for never anyway.
+    -- The last years of these types would overflow as instants, so they are cut off at 9999, which
+    -- stands for never. The built-in `date_smaller` and `timestamp_smaller` keep a null, unlike
+    -- `least`.
     when type = any('{timestamp,date}'::regtype[]) then format(
-      '%1$s.instant_of(%2$s_smaller(%3$s::%2$s, ''9999-01-01'')::timestamp, %4$L)', {schema_literal},
-      case type when 'date'::regtype then 'date' else 'timestamp' end, value,
-      w.timer ->> 'time_zone') end;
+      '%1$s.instant_of(%2$s_smaller(%3$s::%2$s, ''9999-01-01'')::timestamp, %4$L)',
+      {schema_literal},
+      case type when 'date'::regtype then 'date' else 'timestamp' end,
+      value,
+      w.timer ->> 'time_zone')
+  end;
 end
 $$;
 
--- Returns the expression that describes a row as `timer_jobs.sql` knows it. Unless `has_time` is
--- set, it leaves out the time, which is the only part that can fail. A row `is_unreadable` while its
+-- Returns the expression that builds a row's description. Unless `has_time` is set, it leaves out
+-- the time, which is the only part that can fail. The description says `is_unreadable` while the
 -- table lacks the timer's column or a primary key, as in the middle of a migration.
 create or replace function {schema}.timer_expression(
   w {schema}.watch, relation regclass, names jsonb, row_name text, has_time boolean)
   returns text language plpgsql stable as $$
 declare
-  known record := {schema}.watch_key_labels(relation, names);
-  key text := {schema}.watch_template(w.subject, known.names, row_name);
-  tenant text := {schema}.watch_template(w.tenant, known.names, row_name);
+  primary_key record := {schema}.watch_key_labels(relation, names);
+  key text := {schema}.watch_template(w.subject, primary_key.names, row_name);
+  tenant text := {schema}.watch_template(w.tenant, primary_key.names, row_name);
   row_time text := {schema}.timer_time_expression(w, relation, names, row_name);
-  further text := '';
+  further_fields text := '';
 begin
   if not {schema}.watch_is_plain(w.subject, relation, names) then
     key := format('%s.watch_fit(%s, 1024)', {schema_literal}, key);
@@ -46,21 +53,25 @@ begin
     tenant := format('%s.watch_fit(%s, 255)', {schema_literal}, tenant);
   end if;
 
-  if row_time is null or known.labels = '{}' then
-    further := ', ''is_unreadable'', true';
+  if row_time is null or primary_key.labels = '{}' then
+    further_fields := ', ''is_unreadable'', true';
   elsif has_time and w.timer ? 'expires_after_ms' then
-    further := format(', ''deadline'', %s + %s * interval ''1 ms''', row_time,
+    further_fields := format(', ''deadline'', %s + %s * interval ''1 ms''', row_time,
       (extract(epoch from {schema}.timer_expiry(w)) * 1000)::bigint);
   end if;
 
   return format(
     'jsonb_build_object(''ids'', array[%s]::text[], ''arguments'', %s, ''key'', %s,'
     ' ''tenant'', %s, ''time'', %s%s)',
-    (select string_agg(format('format(''%%s'', %s.%I)', row_name, known.names ->> k.label), ', '
-       order by k.place)
-     from unnest(known.labels) with ordinality k(label, place)),
-    {schema}.watch_object(relation, known.labels, known.names, row_name), key, tenant,
-    coalesce(case when has_time then row_time end, 'null'), further);
+    (select string_agg(
+       format('format(''%%s'', %s.%I)', row_name, primary_key.names ->> k.label),
+       ', ' order by k.place)
+     from unnest(primary_key.labels) with ordinality k(label, place)),
+    {schema}.watch_object(relation, primary_key.labels, primary_key.names, row_name),
+    key,
+    tenant,
+    coalesce(case when has_time then row_time end, 'null'),
+    further_fields);
 end
 $$;
 
@@ -99,13 +110,18 @@ begin
   end;
   perform %1$s.timer_follow(%3$L, %2$s, %4$s * interval '1 ms', former, followed);
   return null;
-end$body$, {schema_literal}, w.id, {schema}.timer_kind_name(w),
-    w.timer -> 'shift_ms', {schema}.timer_expression(w, relation, names, 'old', true),
-    {schema}.timer_expression(w, relation, names, 'new', true),
-    {schema}.watch_opening(w, relation, names))
+end$body$,
+    {schema_literal},                                            -- %1
+    w.id,                                                        -- %2
+    {schema}.timer_kind_name(w),                                 -- %3
+    w.timer -> 'shift_ms',                                       -- %4
+    {schema}.timer_expression(w, relation, names, 'old', true),  -- %5
+    {schema}.timer_expression(w, relation, names, 'new', true),  -- %6
+    {schema}.watch_opening(w, relation, names))                  -- %7
 $$;
 
--- Describes a row using the current column names, and regenerates the trigger function.
+-- Describes a row from the current columns, for a trigger function that could not, and regenerates
+-- that function. If the row's time cannot be read, the description has none.
 create or replace function {schema}.timer_describe(watch_id integer, changed record)
   returns jsonb language plpgsql as $$
 declare
@@ -113,25 +129,28 @@ declare
   relation regclass := {schema}.watch_table(watch_id);
   names jsonb := {schema}.watch_names(w, relation);
   has_time boolean;
-  followed jsonb;
+  description jsonb;
 begin
   perform {schema}.watch_mend(w, relation, names);
+
   foreach has_time in array '{true,false}'::boolean[] loop
     begin
       execute format('select %s from (select ($1).*) new',
-        {schema}.timer_expression(w, relation, names, 'new', has_time)) into followed using changed;
+          {schema}.timer_expression(w, relation, names, 'new', has_time))
+        into description using changed;
       exit;
     exception when others then
       raise log 'the timer of % cannot read a row of %: %', {schema}.timer_kind_name(w), relation,
         sqlerrm;
     end;
   end loop;
-  return followed;
+
+  return description;
 end
 $$;
 
--- Returns whether a trigger may query a table. Even planning a query can run the code of the table's
--- owner, so that owner must have the rights of Postrider's already.
+-- Returns whether a trigger may query a table. Even planning a query can run code of the table's
+-- owner, so that role must already have the rights of Postrider's owner.
 create or replace function {schema}.timer_may_read(relation regclass) returns boolean
   language sql stable as $$
   with recursive tree(id) as (
@@ -139,10 +158,12 @@ create or replace function {schema}.timer_may_read(relation regclass) returns bo
     union
     select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
   )
-  select bool_and(pg_has_role(c.relowner, own.relowner, 'member'))
-    and bool_and(has_table_privilege(own.relowner, relation, 'select'))
-  from tree join pg_class c on c.oid = tree.id, pg_class own
-  where own.oid = '{schema_in_literal}.watch'::regclass
+  select bool_and(pg_has_role(c.relowner, postrider_table.relowner, 'member'))
+    and bool_and(has_table_privilege(postrider_table.relowner, relation, 'select'))
+  from tree
+  join pg_class c on c.oid = tree.id,
+    pg_class postrider_table
+  where postrider_table.oid = '{schema_in_literal}.watch'::regclass
 $$;
 
 -- Describes the row that has these `ids` now, or returns null if there is none. Returns `assumed`
@@ -152,26 +173,32 @@ create or replace function {schema}.timer_reread(watch_id integer, ids jsonb, as
 declare
   w {schema}.watch := (select k from {schema}.watch k where k.id = watch_id);
   relation regclass := {schema}.watch_table(watch_id);
-  followed jsonb;
+  description jsonb;
 begin
   if {schema}.timer_may_read(relation) is not true then
     return assumed;
   end if;
 
   execute format('select %s from %s new where %s',
-    {schema}.timer_expression(w, relation, {schema}.watch_names(w, relation), 'new', true), relation,
-    (select string_agg(format(k.compares, '=', quote_literal(ids ->> (k.place::integer - 1))), ' and ')
-     from {schema}.snapshot_key(relation) k)) into followed;
-  return followed;
+      {schema}.timer_expression(w, relation, {schema}.watch_names(w, relation), 'new', true),
+      relation,
+      (select string_agg(
+         format(k.compares, '=', quote_literal(ids ->> (k.place::integer - 1))), ' and ')
+       from {schema}.snapshot_key(relation) k))
+    into description;
+  return description;
 exception when others then
   return assumed;
 end
 $$;
 
--- Follows a change that a trigger reports.
+-- Applies a change that a trigger reports to the row's job. `former` and `followed` describe the
+-- row before and after it.
 --
--- Although a timer's triggers fire first, they report changes out of order when the trigger of one
--- row has changed another of the same statement. So after a deeper call, the table says what is true.
+-- A timer's triggers fire first, but can still report changes out of order: another trigger of one
+-- row may change a second row of the same statement, whose own, earlier change is reported later.
+-- So a setting keeps the deepest trigger level that has reported in this transaction, and a report
+-- from a shallower level reads its row from the table again.
 create or replace function {schema}.timer_follow(
   kind_name text, watch_id integer, shift interval, former jsonb, followed jsonb) returns void
   language plpgsql set enable_seqscan = off set jit = off as $$
@@ -192,6 +219,7 @@ begin
     return;
   end if;
 
+  -- The usual change moves the row's one waiting job, and needs no lookup of the kind.
   due := {schema}.timer_due_at(followed, shift);
   if former -> 'ids' = followed -> 'ids' and due is not null
       and not {schema}.timer_has_expired(followed) then
@@ -202,7 +230,7 @@ begin
 
   kind := {schema}.timer_kind(kind_name);
   if kind.id is null then
-    -- An older snapshot than the timer may not show its kind either. Otherwise that is deleted.
+    -- The kind was deleted, unless the transaction's snapshot is too old to show the timer either.
     if current_setting('transaction_isolation') <> 'read committed'
         and not exists (select from {schema}.watch w where w.id = watch_id) then
       raise serialization_failure

@@ -1,17 +1,21 @@
--- `set_timer` and `delete_timer`: jobs that follow a column of a table.
+-- `set_timer` and `delete_timer`: jobs that track a time in a column of a table.
 --
 -- A timer is a row of `watch`, so it shares the triggers, the health check, `rewatch` and the
 -- snapshot of other watches. In that row:
 --
+--   type     is `timer:KIND`
 --   columns  are the timer's column, and then those of its templates
 --   subject  is the template of its jobs' key, and `key` the same unless that is the default
 --   timer    has `shift_ms`, `time_zone`, `include_past` and perhaps `expires_after_ms`
+--
+-- `timer_triggers.sql` generates the trigger function, which changes jobs through `timer_jobs.sql`.
+-- `timer_rows.sql` gives jobs to the rows that exist already, or that changed without a trigger.
 
--- An obsolete signature, whose replacement is created in the same transaction.
+-- The signature of version 0.3.0, whose replacement is created in the same transaction.
 drop function if exists {schema}.timer_row(
   text, regclass, text, interval, interval, text, text, text, boolean);
 
--- Rejects a column that holds no time.
+-- Rejects a column that is not of a date or timestamp type.
 create or replace function {schema}.check_timer_column(relation regclass, name text) returns void
   language plpgsql as $$
 declare
@@ -58,11 +62,12 @@ begin
   perform {schema}.check_watched(relation);
   perform {schema}.check_snapshot_key(relation);
   perform {schema}.check_timer_column(relation, time_column);
+
   if before is not null and after is not null then
     perform {schema}.refuse('PR002', 'before', 'before: only one of before and after is allowed');
   elsif expires_after > interval '0' and expires_after_ms < 1000 then
     perform {schema}.refuse('PR002', 'expires_after', 'expires_after: is less than a second');
-  -- The list also has names such as posix/Europe/Berlin, which timers have always taken.
+  -- `pg_timezone_names` also has names such as posix/Europe/Berlin, which stored timers may use.
   elsif {schema}.is_time_zone(time_zone) is not true
       and not exists (select from pg_timezone_names z where z.name = time_zone) then
     perform {schema}.refuse('PR002', 'time_zone',
@@ -70,21 +75,28 @@ begin
       'Use a name such as Europe/Berlin.');
   end if;
 
-  select coalesce(key, translate(c.relname, '{}', '()')
-      || (select string_agg(format(':{%s}', k), '') from unnest({schema}.watch_key(relation)) k))
-    into template from pg_class c where c.oid = relation;
+  -- The default key is the table's name and its primary key, such as `appointments:{id}`.
+  select coalesce(key,
+      translate(c.relname, '{}', '()')
+        || (select string_agg(format(':{%s}', k), '') from unnest({schema}.watch_key(relation)) k))
+    into template
+    from pg_class c
+    where c.oid = relation;
+
   perform {schema}.check_text('key', template, 1024, null);
   perform {schema}.check_watch_template(relation, template, 'key');
   perform {schema}.check_watch_template(relation, tenant, 'tenant');
 
   w := {schema}.watch_of_table(relation, 'timer:' || {schema}.current_name(kind), template,
-    time_column || {schema}.watch_parts(template)
-      || {schema}.watch_parts(coalesce(tenant, '')),
+    time_column || {schema}.watch_parts(template) || {schema}.watch_parts(coalesce(tenant, '')),
     'none', key, tenant, false);
+
   if found_kind.id is null or {schema}.is_own(kind) then
     perform {schema}.refuse_kind(kind, null);
-  elsif found_kind.lane_on_failure is not null and not (found_kind.lane_by = 'key'
-      and {schema}.watch_key(relation) <@ {schema}.watch_parts(template)) then
+  -- A kind with an order is allowed only if each row has a key of its own.
+  elsif found_kind.lane_on_failure is not null
+      and not (found_kind.lane_by = 'key'
+        and {schema}.watch_key(relation) <@ {schema}.watch_parts(template)) then
     perform {schema}.refuse('PR002', 'key',
       format('key: %s runs in order, so a row would wait for the later times of others', kind),
       'Put the whole primary key into the key, or limit the kind''s keys without an order.');
@@ -97,45 +109,57 @@ begin
 
   -- A caller that does not know the setting, such as an older program, must not turn it off.
   if expires_after is null then
-    select k.timer -> 'expires_after_ms' into expires_after_ms from {schema}.watch k
-      where k.type = w.type;
+    select stored.timer -> 'expires_after_ms' into expires_after_ms
+      from {schema}.watch stored
+      where stored.type = w.type;
   end if;
 
-  w.timer := jsonb_strip_nulls(jsonb_build_object('shift_ms', shift_ms, 'time_zone', time_zone,
-    'include_past', coalesce(include_past, false), 'expires_after_ms', nullif(expires_after_ms, 0)));
-  w.id := coalesce((select k.id from {schema}.watch k where k.type = w.type),
+  w.timer := jsonb_strip_nulls(jsonb_build_object(
+    'shift_ms', shift_ms,
+    'time_zone', time_zone,
+    'include_past', coalesce(include_past, false),
+    'expires_after_ms', nullif(expires_after_ms, 0)));
+
+  -- A kind has one timer, which keeps its id even if it gets another table.
+  w.id := coalesce(
+    (select stored.id from {schema}.watch stored where stored.type = w.type),
     {schema}.capture_id('watch', relation, format('timer_follow(%L,', {schema}.timer_kind_name(w)),
-      (select max(k.id) from {schema}.watch k)));
+      (select max(stored.id) from {schema}.watch stored)));
   return w;
 end
 $$;
 
--- Starts a timer's snapshot over. It owes jobs to the rows whose times had not passed by `since`, and
--- to all that it has owed them before.
+-- Starts a timer's snapshot over. The rows whose times had not passed by `since` are then owed a
+-- job, as well as those that were owed one before. `timer_rows.sql` explains the columns.
 create or replace function {schema}.timer_restart(watch_id integer, since timestamptz) returns void
   language sql as $$
   insert into {schema}.watch_snapshot as s (watch_id, since, forgotten_from, memory_form)
   select w.id, timer_restart.since - {schema}.timer_lag(w), now() - {schema}.timer_lag(w),
     {schema}.timer_memory_form(w, {schema}.watch_table(w.id))
-  from {schema}.watch w where w.id = timer_restart.watch_id
+  from {schema}.watch w
+  where w.id = timer_restart.watch_id
   on conflict on constraint watch_snapshot_pkey do update
   set definition = null, rows = 0, advanced_at = clock_timestamp(), finished_at = null,
     since = least(excluded.since, s.since)
 $$;
 
--- Fixes the bounds of a stored timer before `w` replaces it, because they depend on its options. If
--- it is about to follow other times, those that have passed get no job.
+-- Stores the present bounds of a timer before `w` replaces it, because they depend on its options.
+-- If `w` tracks another table or column, or has a new kind, the times that have passed get no job.
 create or replace function {schema}.timer_hand_over(w {schema}.watch, relation regclass)
   returns void language plpgsql as $$
 declare
   stored {schema}.watch := (select k from {schema}.watch k where k.id = w.id);
   names jsonb := {schema}.watch_names(stored, relation);
   bounds {schema}.watch_snapshot := {schema}.timer_bounds(stored, relation);
-  has_other_table boolean := (stored.schema_name, stored.table_name) <> (w.schema_name, w.table_name)
+
+  has_other_table boolean :=
+    (stored.schema_name, stored.table_name) <> (w.schema_name, w.table_name)
     and {schema}.watch_table(w.id) <> relation;
-  has_other_column boolean := names ->> stored.columns[1] is distinct from w.columns[1] or exists (
-    select from {schema}.watch_altered_columns(stored, relation) c
-    where c.label = stored.columns[1] and c.is_dropped);
+  has_other_column boolean :=
+    names ->> stored.columns[1] is distinct from w.columns[1]
+    or exists (
+      select from {schema}.watch_altered_columns(stored, relation) c
+      where c.label = stored.columns[1] and c.is_dropped);
   has_other_kind boolean :=
     bounds.memory_form -> 'kind' <> {schema}.timer_memory_form(w, relation) -> 'kind';
   has_other_key boolean := {schema}.timer_has_other_key(stored, relation);
@@ -144,6 +168,7 @@ begin
   set since = case when has_other_table or has_other_column or has_other_kind
       then now() - {schema}.timer_lag(w) else bounds.since end,
     forgotten_until = bounds.forgotten_until,
+    -- Under another primary key, the rows of the same table no longer find their remembered times.
     memory_form = case when has_other_table or not has_other_key then s.memory_form end
   where s.watch_id = w.id;
 end
@@ -165,17 +190,23 @@ begin
   end if;
 
   perform {schema}.watch_put(w, relation);
-  perform {schema}.timer_restart(w.id, case
-    when w.timer -> 'include_past' = 'true' and stored.timer -> 'include_past' is distinct from 'true'
-      then '-infinity'
-    else now() end);
 
-  -- These jobs are for the rows of another table. Those that are due are left to run.
+  -- The times that have passed are owed a job when `include_past` is turned on.
+  perform {schema}.timer_restart(w.id,
+    case
+      when w.timer -> 'include_past' = 'true'
+        and stored.timer -> 'include_past' is distinct from 'true'
+        then '-infinity'
+      else now()
+    end);
+
+  -- The timer has moved to another table, so its jobs are cancelled. Those that are due still run.
   if not has_same_table
       and (stored.schema_name, stored.table_name) <> (w.schema_name, w.table_name) then
     perform {schema}.timer_cancel_all({schema}.timer_kind_name(w), 'its timer has changed', now(),
       null);
   end if;
+
   return case when stored.id is null then 'created' else 'changed' end;
 end
 $$;
@@ -185,6 +216,7 @@ create or replace function {schema}.timer_cover_all(w {schema}.watch, relation r
   returns void language plpgsql as $$
 declare
   piece record;
+  -- The id of the last job that the sweep has read, or null at its end.
   swept bigint := 0;
   swept_before bigint;
   advanced_at timestamptz := clock_timestamp();
@@ -196,7 +228,9 @@ begin
       swept := {schema}.timer_sweep({schema}.timer_kind_name(w), swept);
     end if;
 
-    if swept is distinct from swept_before or piece.finished_at is null and piece.waits_for is null then
+    -- Gives up after 20 seconds in which neither the sweep nor the snapshot has advanced.
+    if swept is distinct from swept_before
+        or piece.finished_at is null and piece.waits_for is null then
       advanced_at := clock_timestamp();
     elsif clock_timestamp() > advanced_at + interval '20 seconds' then
       raise lock_not_available using
@@ -246,15 +280,18 @@ begin
         include_past, expires_after);
       result := {schema}.timer_put(w, relation);
 
-      -- Whoever has locked a row may next wait for the table, and so must not be waited for.
+      -- Locks the whole table, so that the snapshot never waits for a row. A transaction that has
+      -- locked one could next wait for the table, which would be a deadlock.
       must_cover := existing_rows and not exists (
-        select from {schema}.watch_snapshot s where s.watch_id = w.id and s.finished_at is not null);
+        select from {schema}.watch_snapshot s
+        where s.watch_id = w.id and s.finished_at is not null);
       if must_cover then
         execute format('lock table %s in exclusive mode', relation);
       end if;
       exit;
     exception when lock_not_available or deadlock_detected then null;
     end;
+
     perform {schema}.await_table(relation, since, tries);
   end loop;
 
@@ -265,7 +302,8 @@ begin
 end
 $$;
 
--- Returns the statements that `set_timer` would run; see `watch_preview`.
+-- Returns the statements that `set_timer` would run. It reads only the catalog and the
+-- declarations, so an operator may call it for a plan.
 create or replace function {schema}.timer_preview(
   kind text, relation regclass, time_column text, before interval, after interval, key text,
   tenant text, time_zone text, include_past boolean, expires_after interval)
@@ -280,9 +318,11 @@ create or replace function {schema}.timer_clear(kind text, jobs_max integer) ret
 begin
   -- A timer that is set again takes these jobs over.
   lock table {schema}.watch in share mode;
-  if exists (select from {schema}.watch w where w.type = 'timer:' || {schema}.current_name(kind)) then
+  if exists (
+      select from {schema}.watch w where w.type = 'timer:' || {schema}.current_name(kind)) then
     return 0;
   end if;
+
   return {schema}.timer_cancel_all(kind, 'its timer was deleted', '-infinity', jobs_max);
 end
 $$;
@@ -292,10 +332,14 @@ $$;
 create or replace function {schema}.delete_timer(kind text, cancel_jobs boolean default true)
   returns boolean language plpgsql set search_path = pg_catalog, pg_temp as $$
 declare
-  existed boolean := coalesce((
-    select {schema}.watch_end(k.id) from (
-      select w.id from {schema}.watch w where w.type = 'timer:' || {schema}.current_name(kind)
-      offset 0) k), false);
+  -- `offset 0` makes sure that `watch_end` is called only for this kind's timer.
+  existed boolean := coalesce(
+    (select {schema}.watch_end(timer.id)
+     from (
+       select w.id from {schema}.watch w
+       where w.type = 'timer:' || {schema}.current_name(kind)
+       offset 0) timer),
+    false);
 begin
   if cancel_jobs then
     perform {schema}.timer_clear(kind, null);
