@@ -398,6 +398,8 @@ const FUNCTIONS: &[&str] = &[
     function!("adoption/adopt_decode"),
     function!("adoption/adopt_ids"),
     function!("adoption/adopt_forward"),
+    function!("adoption/adopt_triggers"),
+    function!("adoption/adopt_plan"),
     function!("adoption/adopt"),
     function!("adoption/adopt_parts"),
     function!("declarations/rename"),

@@ -1,5 +1,8 @@
--- Turns the fields of an outbox row into an event. Nothing here writes, so catching an error takes
--- no transaction id, and a writer may insert any number of rows.
+-- Turns the fields of an outbox row into an event. `fields` is the mapping with its templates
+-- filled in, as `adopt_fields_sql` builds it. The event `e` has the type of an `adoption_row`.
+--
+-- Nothing here writes, so catching an error takes no transaction id, and a writer may insert any
+-- number of rows.
 
 -- Reads an unsigned little-endian integer of four bytes.
 create or replace function {schema}.adopt_integer(bytes bytea, at integer) returns bigint
@@ -8,12 +11,14 @@ create or replace function {schema}.adopt_integer(bytes bytea, at integer) retur
     + get_byte(bytes, at + 3) * 16777216::bigint
 $$;
 
--- Unpacks a Wolverine envelope, written by .NET's BinaryWriter: the time, the number of headers,
--- their names and values, the length of the message, and the message.
+-- Unpacks the Wolverine envelope in the field `bytes`, and returns the fields with its contents.
+-- .NET's BinaryWriter has written it: the time in eight bytes, the number of headers in four, their
+-- names and values, the length of the message in four, and the message.
 create or replace function {schema}.adopt_wolverine(fields jsonb) returns jsonb
   language plpgsql stable as $$
 declare
   envelope bytea := (fields ->> 'bytes')::bytea;
+  -- The offset of the next byte to read.
   at integer := 12;
   size integer;
   texts text[] := '{}';
@@ -21,6 +26,7 @@ declare
   ticks bigint;
 begin
   for n in 1..2 * {schema}.adopt_integer(envelope, 8) loop
+
     -- A length has seven bits in each byte. The eighth says that another byte follows.
     size := 0;
     for shift in 0..28 by 7 loop
@@ -28,6 +34,7 @@ begin
       at := at + 1;
       exit when get_byte(envelope, at - 1) < 128;
     end loop;
+
     texts := texts || convert_from(substr(envelope, at + 1, size), 'UTF8');
     at := at + size;
   end loop;
@@ -37,18 +44,25 @@ begin
   end if;
 
   headers := jsonb_object(texts);
-  -- Units of 100 ns since the year 1. The top two bits say that the time is in UTC.
-  ticks := (({schema}.adopt_integer(envelope, 4) & 1073741823) << 32) + {schema}.adopt_integer(
-    envelope, 0);
 
-  return jsonb_build_object('time', (ticks - 621355968000000000) / 10,
+  -- Ticks are units of 100 ns since the year 1. The mask 2^30 - 1 removes the top two bits, which
+  -- say that the time is in UTC.
+  ticks := (({schema}.adopt_integer(envelope, 4) & 1073741823) << 32)
+    + {schema}.adopt_integer(envelope, 0);
+
+  -- A field of the mapping wins over the envelope's.
+  return jsonb_build_object(
+      -- Microseconds since 1970, whose start has this many ticks.
+      'time', (ticks - 621355968000000000) / 10,
       'subject', coalesce(headers -> 'partition-key', headers -> 'group-id', headers -> 'saga-id'),
       'tenant', nullif(headers ->> 'tenant-id', '*DEFAULT*'),
-      'content_type', headers -> 'content-type', 'not_before', headers -> 'time-to-send',
+      'content_type', headers -> 'content-type',
+      'not_before', headers -> 'time-to-send',
       'headers', headers - '{id,content-type,attempts,accepted-content-types}'::text[]
         || jsonb_build_object('traceparent',
           substring(headers ->> 'parent-id', '^00-[0-9a-f-]{52}$')))
-    || fields || jsonb_build_object('bytes', substr(envelope, at + 5));
+    || fields
+    || jsonb_build_object('bytes', substr(envelope, at + 5));
 exception when data_exception then
   raise 'payload: is not a Wolverine envelope';
 end
@@ -64,7 +78,8 @@ exception when data_exception then
 end
 $$;
 
--- Unpacks a MassTransit row. Its types are URNs joined by semicolons, the most specific one first.
+-- Returns the fields of a MassTransit row, with the message taken out of its JSON envelope or
+-- decoded from Base64. Its types are URNs joined by semicolons, the most specific one first.
 create or replace function {schema}.adopt_masstransit(fields jsonb) returns jsonb
   language plpgsql stable as $$
 declare
@@ -73,8 +88,10 @@ declare
 begin
   if starts_with(fields ->> 'content_type', 'application/vnd.masstransit+json') then
     envelope := (fields ->> 'payload')::jsonb;
-    fields := fields || jsonb_build_object('content_type', 'application/json', 'payload',
-      case when fields ? 'verbatim' then ((fields ->> 'payload')::json -> 'message')::text
+    fields := fields || jsonb_build_object(
+      'content_type', 'application/json',
+      'payload', case when fields ? 'verbatim'
+        then ((fields ->> 'payload')::json -> 'message')::text
         else (envelope -> 'message')::text end);
   elsif fields ->> 'content_type' ~* '^[^;]*(msgpack|bson|\+aes)'
       and fields ->> 'payload' is not null then
@@ -85,28 +102,33 @@ begin
   return fields || jsonb_build_object(
     'type', regexp_replace(coalesce(nullif(fields ->> 'type', ''), envelope #>> '{messageType,0}'),
       'urn:message:|;.*', '', 'g'),
-    'headers', jsonb_build_object('traceparent',
-      substring(headers ->> 'MT-Activity-Id', '^00-[0-9a-f-]{52}$'))
+    'headers',
+      jsonb_build_object('traceparent',
+        substring(headers ->> 'MT-Activity-Id', '^00-[0-9a-f-]{52}$'))
       || headers);
 end
 $$;
 
--- Makes an object valid as headers: values become text, and reserved names get a prefix.
+-- Makes an object valid as headers: values become text without control characters, and reserved
+-- names get a prefix. Raises the error of `check_headers` for anything but an object or null.
 create or replace function {schema}.adopt_headers(headers jsonb) returns jsonb
   language plpgsql stable as $$
 begin
   if jsonb_typeof(headers) not in ('object', 'null') then
     perform {schema}.check_headers(headers, null);
   end if;
-  return (select jsonb_object_agg(
+
+  return (
+    select jsonb_object_agg(
       case when h.key ~* '^(postrider-|webhook-|ce-|content-type$)' then 'outbox-' else '' end
         || regexp_replace(h.key, '[^A-Za-z0-9._-]', '-', 'g'),
       regexp_replace(h.value, '[\u0001-\u001f\u007f-\u009f]', ' ', 'g'))
-    from jsonb_each_text(nullif(headers, 'null')) h where h.value is not null);
+    from jsonb_each_text(nullif(headers, 'null')) h
+    where h.value is not null);
 end
 $$;
 
--- Parses a timestamp, or a Unix time whose unit (s, ms, us or ns) follows from its length.
+-- Parses a timestamp, or a Unix time. The length of that tells its unit: s, ms, us or ns.
 create or replace function {schema}.adopt_time(value text) returns timestamptz
   language plpgsql stable as $$
 begin
@@ -120,11 +142,12 @@ begin
 end
 $$;
 
--- Sets the payload: JSON as data unless it is to stay `verbatim`, and anything else unchanged as a
--- body.
+-- Returns the event with its payload. JSON becomes its `data`, unless it is to stay `verbatim`.
+-- Anything else becomes its `body`, unchanged.
 create or replace function {schema}.adopt_payload(e {schema}.adoption_row, fields jsonb)
   returns {schema}.adoption_row language plpgsql stable as $$
 begin
+  -- JSON is tried if the content type is that or empty. Without one, it is tried for a text column.
   if coalesce(fields ->> 'content_type' ~* '^(application/json *(;.*)?)?$',
       fields ->> 'bytes' is null) then
     begin
@@ -133,6 +156,8 @@ begin
       if not fields ? 'verbatim' or coalesce(fields ->> 'payload', fields ->> 'bytes') is null then
         return e;
       end if;
+
+      -- Valid JSON that is to stay verbatim becomes a body with JSON's content type.
       e.data := null;
       fields := fields || jsonb_build_object('content_type',
         coalesce(nullif(fields ->> 'content_type', ''), 'application/json'));
@@ -161,11 +186,14 @@ begin
       else {schema}.adopt_masstransit(fields) end;
   end if;
 
+  -- Characters that a type cannot have become dots.
   e.type := btrim(regexp_replace(fields ->> 'type', '[^A-Za-z0-9_\u0080-\U0010ffff-]+', '.', 'g'),
     '.');
   e.subject := coalesce(nullif(fields ->> 'subject', ''), e.type);
   e.key := coalesce(nullif(fields ->> 'key', ''), e.subject);
   e.tenant := coalesce(fields ->> 'tenant', '');
+
+  -- One cheap check spares most rows the three calls.
   if not {schema}.is_name(e.subject || e.key || e.tenant, 255) then
     e.subject := {schema}.watch_fit(e.subject, 1024);
     e.key := {schema}.watch_fit(e.key, 1024);
@@ -174,6 +202,8 @@ begin
 
   e := {schema}.adopt_payload(e, fields);
   e.headers := coalesce(jsonb_strip_nulls(fields -> 'named'), '{}');
+
+  -- A UUID becomes the event's id. From any other id, one is derived.
   if {schema}.adopt_is_uuid(id) then
     e.event_id := id::uuid;
   elsif id <> '' then
@@ -189,6 +219,7 @@ begin
 
   e.occurred_at := least(seen_at,
     case when fields ? 'time' then {schema}.adopt_time(fields ->> 'time') end);
+
   if fields ->> 'trace' <> '' then
     -- Debezium's column holds Java properties, one of which is the W3C header.
     e.headers := jsonb_strip_nulls(jsonb_build_object('traceparent',
@@ -200,13 +231,14 @@ begin
   end if;
 
   -- Typical rows skip the full check: the names of mapped headers were checked with the mapping.
-  if (fields ->> 'headers' is null and e.headers::text !~ '[\\\u007f-\u009f]'
+  if (fields ->> 'headers' is null
+      and e.headers::text !~ '[\\\u007f-\u009f]'
       and pg_column_size(e.headers) < 2000
-      and {schema}.is_short(e.data) and not starts_with(e.type, 'postrider.')
-      and not fields ? 'not_before')
-      is not true then
+      and {schema}.is_short(e.data)
+      and not starts_with(e.type, 'postrider.')
+      and not fields ? 'not_before') is not true then
     perform {schema}.check_text('type', e.type, 255, null);
-    -- The header that `adopt_record` adds counts towards the limit.
+    -- The header that `adopt_record` adds counts towards the limit, here with the longest id.
     perform {schema}.checked_data(e.type, e.subject, coalesce(e.data, '{}'), e.key, e.tenant,
       e.headers || '{"outbox-adoption": "2147483647"}', e.body, e.content_type, null);
     if (fields ->> 'not_before')::timestamptz > clock_timestamp() then
@@ -214,12 +246,13 @@ begin
     end if;
   end if;
 
+  -- The type must be declared, and the data must fit its schema.
   perform from {schema}.event_type t
     where t.type = e.type and (t.rules is null or {schema}.data_fit(e.data, t.broken, t.texts));
   if not found then
     -- `check_unfit` would search for similar types, which is too slow to do for each row.
-    if e.type ~ '^[A-Za-z0-9_.-]{1,255}$' and not exists (
-        select from {schema}.event_type t where t.type = e.type)
+    if e.type ~ '^[A-Za-z0-9_.-]{1,255}$'
+        and not exists (select from {schema}.event_type t where t.type = e.type)
         and not (select s.undeclared_types from {schema}.setting s) then
       raise 'type: % is not declared', e.type;
     end if;
@@ -227,14 +260,18 @@ begin
   end if;
 
   return e;
-exception when lock_not_available or transaction_rollback then
-  raise;
-when others then
-  e.problem := left(sqlerrm, 1000);
-  e.key := {schema}.watch_fit(e.key, 1024);
-  e.tenant := coalesce({schema}.watch_fit(nullif(coalesce(e.tenant, fields ->> 'tenant'), ''), 255),
-    '');
-  e.occurred_at := coalesce(e.occurred_at, seen_at);
-  return e;
+exception
+  -- These errors say nothing about the row.
+  when lock_not_available or transaction_rollback then
+    raise;
+
+  -- The row keeps its key and tenant, so that later rows of that key can wait behind it.
+  when others then
+    e.problem := left(sqlerrm, 1000);
+    e.key := {schema}.watch_fit(e.key, 1024);
+    e.tenant := coalesce(
+      {schema}.watch_fit(nullif(coalesce(e.tenant, fields ->> 'tenant'), ''), 255), '');
+    e.occurred_at := coalesce(e.occurred_at, seen_at);
+    return e;
 end
 $$;

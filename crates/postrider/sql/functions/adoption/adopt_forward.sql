@@ -1,5 +1,6 @@
 -- Records outbox rows as events: new rows from the trigger, and waiting rows in chunks.
 
+-- The signature of version 0.3.0 and earlier, dropped in the transaction that replaces its callers.
 drop function if exists {schema}.adopt_record(integer, {schema}.adoption_row);
 
 -- Records a decoded row as `record` would, but with the row's time, and with its id however old.
@@ -8,18 +9,18 @@ create or replace function {schema}.adopt_record(
   adoption_id integer, e {schema}.adoption_row, row_id text) returns text
   language plpgsql as $$
 declare
-  number bigint;
+  new_seq bigint;
   -- The same hash as in `record`, so that a writer may do both with one id.
-  hash bytea := sha256(
-    convert_to(jsonb_build_array(e.type, e.subject, e.data, encode(e.body, 'base64'),
-    e.content_type, e.key, e.tenant,
-    nullif(e.headers - '{traceparent,tracestate}'::text[], '{}'))::text, 'UTF8'));
+  hash bytea := sha256(convert_to(
+    jsonb_build_array(e.type, e.subject, e.data, encode(e.body, 'base64'), e.content_type, e.key,
+      e.tenant, nullif(e.headers - '{traceparent,tracestate}'::text[], '{}'))::text,
+    'UTF8'));
 begin
-  {draw_event_seq(variable => number)};
+  {draw_event_seq(variable => new_seq)};
 
   -- The idempotency window starts now, whatever the age of the row.
   insert into {schema}.record_key (id, content_hash, seq, occurred_at)
-    values (e.event_id, hash, number, clock_timestamp()) on conflict do nothing;
+    values (e.event_id, hash, new_seq, clock_timestamp()) on conflict do nothing;
   if not found then
     perform from {schema}.record_key k where k.id = e.event_id and k.content_hash = hash;
     return case when found then 'duplicate' else 'taken' end;
@@ -32,13 +33,15 @@ begin
   -- The doctor finds these events by the header. A counter would make writers wait for each other.
   insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data, body,
     content_type, headers)
-    values (number, e.occurred_at, e.event_id, e.tenant, e.type, e.subject, e.key, e.data, e.body,
+    values (new_seq, e.occurred_at, e.event_id, e.tenant, e.type, e.subject, e.key, e.data, e.body,
       e.content_type, e.headers || jsonb_build_object('outbox-adoption', adoption_id::text));
 
-  insert into {schema}.owed (seq, occurred_at) values (number, e.occurred_at);
+  insert into {schema}.owed (seq, occurred_at) values (new_seq, e.occurred_at);
+
+  -- As in `record`, this lock fails only while a relay is asleep and needs a notification.
   if not pg_try_advisory_xact_lock_shared({bell_key}) then
     -- A transaction that has notified cannot be prepared, and this writer knows nothing of
-    -- Postrider.
+    -- Postrider. So on a server that allows prepared transactions, it must ask for notifications.
     if current_setting('postrider.wake', true) is distinct from 'off'
        and pg_notification_queue_usage() < 0.5
        and (current_setting('max_prepared_transactions') = '0'
@@ -53,26 +56,30 @@ $$;
 
 -- Returns whether a row must wait for an earlier row with its key. As with a poisoned event, that
 -- is so only if its type has an ordered subscription.
+--
+-- It forces a generic plan, because the table's statistics date from the takeover and would have
+-- each call planned anew.
 create or replace function {schema}.adopt_is_behind(
   adoption_id integer, is_new boolean, id bigint, e {schema}.adoption_row) returns boolean
-  -- Forces a generic plan, because the table's statistics date from the takeover and would have
-  -- each call planned anew.
-  language plpgsql set plan_cache_mode = force_generic_plan set enable_seqscan = off
-    set jit = off as $$
+  language plpgsql
+  set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
 begin
   perform from {schema}.adoption_row r
     where r.adoption_id = adopt_is_behind.adoption_id and r.key = e.key
       and (r.is_new, r.id) < (adopt_is_behind.is_new, adopt_is_behind.id) and r.tenant = e.tenant
     order by r.is_new, r.id limit 1;
+
   if found then
-    perform from {schema}.route r join {schema}.subscription s on s.id = r.subscription_id
+    perform from {schema}.route r
+      join {schema}.subscription s on s.id = r.subscription_id
       where r.type = e.type and s.lane_on_failure is not null limit 1;
   end if;
   return found;
 end
 $$;
 
--- Stores a decoded row that is not recorded now.
+-- Stores a decoded row that is not recorded now, and returns its id in `adoption_row`. A row
+-- `is_new` if it comes from the trigger and not from the copy of the unsent rows.
 create or replace function {schema}.adopt_keep(
   adoption_id integer, is_new boolean, source jsonb, e {schema}.adoption_row) returns bigint
   language plpgsql as $$
@@ -86,7 +93,7 @@ begin
 end
 $$;
 
--- Reads a row by the table's current columns, after they have changed.
+-- Returns the `source` of a row, for a trigger function whose table has other columns by now.
 create or replace function {schema}.adopt_source(relation regclass, new record, out source jsonb)
   language plpgsql as $$
 begin
@@ -95,7 +102,8 @@ begin
 end
 $$;
 
--- Handles an insert. Returns 'recorded', 'duplicate', 'waiting' or 'set_aside'.
+-- Handles an insert into an adopted table; the generated trigger function calls it. Returns
+-- 'recorded', 'duplicate', 'waiting' or 'set_aside'.
 create or replace function {schema}.adopt_forward(
   adoption_id integer, origin text, mode text, source jsonb, fields jsonb) returns text
   language plpgsql as $$
@@ -103,6 +111,7 @@ declare
   e {schema}.adoption_row := {schema}.adopt_decode(origin, fields, clock_timestamp());
   outcome text;
 begin
+  -- The largest bigint stands for the row's id, because it comes after all stored rows.
   if mode = 'forward' and e.problem is null
       and not {schema}.adopt_is_behind(adoption_id, true, 9223372036854775807, e) then
     outcome := {schema}.adopt_record(adoption_id, e, fields ->> 'id');
@@ -123,19 +132,24 @@ begin
 end
 $$;
 
--- Copies the unsent rows. A row that was inserted after the trigger committed together with its
--- waiting copy, so one snapshot sees both or neither.
+-- Copies the unsent rows to `adoption_row`, except those that are there already. A row that was
+-- inserted after the trigger committed together with its waiting copy, so one snapshot sees both or
+-- neither.
+--
+-- Nested loops are disabled, because the statistics say that no row waits, however many do.
 create or replace function {schema}.adopt_copy(a {schema}.adoption, relation regclass) returns void
-  -- Disables nested loops, because the statistics say that no row waits, however many do.
   language plpgsql set enable_nestloop = off set jit = off as $$
 declare
   unsent record;
 begin
-  for unsent in execute format('select u.source, e from (%2$s) u
+  for unsent in execute format(
+      'select u.source, e from (%2$s) u
       cross join lateral %1$s.adopt_decode($2, u.fields, now()) e
-      where not exists (select from %1$s.adoption_row r where r.adoption_id = $1 and %3$s = u.fields)
+      where not exists (
+        select from %1$s.adoption_row r where r.adoption_id = $1 and %3$s = u.fields)
       order by u.place, e.occurred_at, u.address',
-      {schema_literal}, {schema}.adopt_rows_sql(relation, a.mapping, a.mapping ->> 'unsent'),
+      {schema_literal},
+      {schema}.adopt_rows_sql(relation, a.mapping, a.mapping ->> 'unsent'),
       {schema}.adopt_fields_sql(a.mapping))
     using a.id, format('%I.%I', a.schema_name, a.table_name)
   loop
@@ -152,22 +166,28 @@ declare
   waiting record;
   e {schema}.adoption_row;
   outcome text;
+  -- How many of the copied rows this call has recorded.
   recorded integer := 0;
+
   -- While no row is set aside, none can be behind another.
   has_problem boolean := exists (
     select from {schema}.adoption_row r where r.adoption_id = a.id and r.problem is not null);
 begin
-  for waiting in execute
-      format('select id, is_new, source, occurred_at, %s as fields from %s.adoption_row
-      where adoption_id = $1 and problem is null and (is_new, id) > (false, $2) order by is_new, id limit 1000',
-      {schema}.adopt_fields_sql(a.mapping), {schema_literal}) using a.id, coalesce(a.drained_to, 0)
+  for waiting in execute format(
+      'select id, is_new, source, occurred_at, %s as fields from %s.adoption_row
+      where adoption_id = $1 and problem is null and (is_new, id) > (false, $2)
+      order by is_new, id limit 1000',
+      {schema}.adopt_fields_sql(a.mapping), {schema_literal})
+    using a.id, coalesce(a.drained_to, 0)
   loop
-    -- Lets the next chunk skip the drained rows, which an open snapshot keeps in the index. New
+    -- Lets the next chunk skip the drained rows, which an old snapshot keeps in the index. New
     -- rows are never skipped, because they may commit late.
     a.drained_to := case when waiting.is_new then a.drained_to else waiting.id end;
+
     perform from {schema}.adoption_row r where r.id = waiting.id for update;
     -- Skips a row that was discarded or erased meanwhile.
     continue when not found;
+
     e := {schema}.adopt_decode(format('%I.%I', a.schema_name, a.table_name), waiting.fields,
       waiting.occurred_at);
     if e.problem is null and has_problem
@@ -176,14 +196,18 @@ begin
     elsif e.problem is null then
       outcome := {schema}.adopt_record(a.id, e, waiting.fields ->> 'id');
       recorded := recorded + (outcome = 'recorded' and not waiting.is_new)::integer;
+
+      -- The row is done, unless its id belongs to a different event.
       delete from {schema}.adoption_row r where r.id = waiting.id and outcome <> 'taken';
       continue when found;
       e.problem := format('id: %s was already recorded with different content',
         waiting.fields ->> 'id');
     end if;
 
-    update {schema}.adoption_row r set problem = e.problem, event_id = e.event_id, type = e.type,
-        tenant = e.tenant, subject = e.subject, key = e.key, data = e.data, body = e.body,
+    -- Sets the row aside.
+    update {schema}.adoption_row r
+      set problem = e.problem, event_id = e.event_id, type = e.type, tenant = e.tenant,
+        subject = e.subject, key = e.key, data = e.data, body = e.body,
         content_type = e.content_type, headers = e.headers
       where r.id = waiting.id;
     has_problem := true;

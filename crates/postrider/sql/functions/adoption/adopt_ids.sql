@@ -5,8 +5,9 @@
 -- the database's *scope*: the setting `installation`, and its name in a fleet. Both are data, so a
 -- restore keeps them. Without a scope, the two ids are equal.
 --
--- A copy of a template has the template's scope until it joins the fleet under its own name. In
--- that time its place on the server counts too. The column `home` shows that it is a copy:
+-- A copy of a template database has the template's scope until it joins the fleet under its own
+-- name. Until then, its ids also depend on its database's name and oid. The column `home` has the
+-- three values below as they were last noted, and comparing them shows that a database is a copy:
 --
 -- | After                        | The database's name | Its oid | The oids of its tables |
 -- |------------------------------|---------------------|---------|------------------------|
@@ -21,7 +22,8 @@ create or replace function {schema}.adopt_is_uuid(row_id text) returns boolean
   select row_id ~* '^[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$'
 $$;
 
--- Hashes a text to a UUIDv8. The planner inlines this function.
+-- Hashes a text to a UUIDv8, whose 13th digit is its version and 17th its variant. The planner
+-- inlines this function.
 create or replace function {schema}.adopt_hash(content text) returns uuid language sql stable as $$
   select overlay(overlay(left(encode(sha256(convert_to(content, 'UTF8')), 'hex'), 32)
     placing '8' from 13) placing '8' from 17)::uuid
@@ -38,13 +40,14 @@ declare
 begin
   -- These run for each row, and cost less than one join.
   select s.installation into installation from {schema}.setting s;
-  select j.name, j.home into fleet_name, home from {schema}.fleet_join j;
+  {fleet_identity} into fleet_name, home;
 
   -- Outside a fleet, an `installation` alone decides, so that a copy can get lasting ids.
   if installation = '' and fleet_name is null then
     select a.home into home from {schema}.adoption a where a.id = adoption_id;
   end if;
 
+  -- A copy of a template has another name and oid, but the same tables.
   if home[1] <> current_database() then
     here := {database_home};
     if here[2] <> home[2] and here[3] = home[3] then
@@ -60,13 +63,13 @@ begin
 end
 $$;
 
--- Records the home of rows that have none, or that of a database whose dump was restored here. A
--- copy of a template keeps the template's.
+-- Notes this database as the `home` of rows that have none, or that came with the restore of a
+-- dump. A copy of a template keeps the template's home, because its tables have the same oids.
 create or replace function {schema}.adopt_note_home() returns void language plpgsql as $$
 declare
   here text[] := {database_home};
 begin
   update {schema}.adoption a set home = here where a.home[3] is distinct from here[3];
-  update {schema}.fleet_join j set home = here where j.home[3] is distinct from here[3];
+  {note_fleet_home(home => here)};
 end
 $$;

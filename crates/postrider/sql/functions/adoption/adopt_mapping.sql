@@ -1,16 +1,26 @@
 -- Works out which columns of an outbox table make up an event, and compiles that into SQL.
 --
--- A mapping is a JSON object. `layout`, `order`, `only` and `unsent` describe the table. Every
--- other member is a template for a field of the event, or for one header if it is named
--- `header:NAME`. `request_id` and `destination` name the columns that tell MassTransit's events
--- from its other rows.
+-- A mapping is a JSON object. These members describe the table:
+--
+--   layout                   the library that has created it, or 'custom'
+--   order                    the column that orders its rows
+--   only                     `COLUMN=PATTERN`, which selects the rows to forward
+--   unsent                   an SQL condition for the rows that the old relay has not sent
+--   request_id, destination  the columns that tell MassTransit's events from its other rows
+--
+-- Every other member is a template for a field of the event, such as `order:{id}`, or for one
+-- header if it is named `header:NAME`.
+--
+-- The generated SQL reads a row in two steps. Its `source` is an object with the text of each
+-- column, and its `fields` are the templates filled in from that.
 
--- Returns the first of `names` that is a column, ignoring case and underscores, as ORMs vary in
--- both.
+-- Returns the first of `names` that is a column, of one of the `types` if they are given. `names`
+-- are separated by spaces. Case and underscores are ignored, because ORMs vary in both.
 create or replace function {schema}.adopt_column(
   relation regclass, names text, types regtype[] default null)
   returns text language sql stable as $$
-  select a.attname::text from string_to_table(names, ' ') with ordinality n(name, place)
+  select a.attname::text
+  from string_to_table(names, ' ') with ordinality n(name, place)
   join pg_attribute a on a.attrelid = relation and a.attnum > 0 and not a.attisdropped
     and replace(lower(a.attname), '_', '') = n.name
   where types is null or a.atttypid = any(types)
@@ -20,26 +30,33 @@ $$;
 -- Recognizes the library that created a table.
 create or replace function {schema}.adopt_layout(relation regclass) returns text
   language sql stable as $$
-  select case when exact @> '{id,aggregatetype,aggregateid,payload}' then 'debezium'
-    when loose @> '{id,ownerid,destination,body,messagetype}' then 'wolverine'
-    when loose @> '{sequencenumber,messageid,senttime,contenttype,body}' then 'masstransit'
-    when loose @> '{id,listenerid,eventtype,serializedevent,publicationdate}' then 'modulith'
-    else 'custom' end
+  select case
+    when exact_names @> '{id,aggregatetype,aggregateid,payload}' then 'debezium'
+    when loose_names @> '{id,ownerid,destination,body,messagetype}' then 'wolverine'
+    when loose_names @> '{sequencenumber,messageid,senttime,contenttype,body}' then 'masstransit'
+    when loose_names @> '{id,listenerid,eventtype,serializedevent,publicationdate}' then 'modulith'
+    else 'custom'
+  end
   from (
-    select array_agg(a.attname::text) as exact,
-      array_agg(replace(lower(a.attname), '_', '')) as loose
-    from pg_attribute a where a.attrelid = relation and a.attnum > 0 and not a.attisdropped) c
+    select array_agg(a.attname::text) as exact_names,
+      array_agg(replace(lower(a.attname), '_', '')) as loose_names
+    from pg_attribute a
+    where a.attrelid = relation and a.attnum > 0 and not a.attisdropped
+  ) c
 $$;
 
 -- Returns the mapping that a layout's column names suggest.
 create or replace function {schema}.adopt_defaults(relation regclass, layout text) returns jsonb
   language plpgsql stable as $$
 declare
-  m jsonb;
+  guessed jsonb;
 begin
-  select jsonb_strip_nulls(jsonb_object_agg(d.field,
-    '{' || {schema}.adopt_column(relation, d.names) || '}'))
-  into m from (values
+  -- Each field with the usual names of its column, in one layout or in all. The fields `aggregate`,
+  -- `sent_time` and `correlation` only serve to compose others below.
+  select jsonb_strip_nulls(
+    jsonb_object_agg(d.field, '{' || {schema}.adopt_column(relation, d.names) || '}'))
+  into guessed
+  from (values
     (null, 'id', 'eventid messageid uuid id'),
     (null, 'type', 'eventtype messagetype type eventname topic'),
     (null, 'payload', 'payload serializedevent body data content'),
@@ -63,31 +80,39 @@ begin
     ('masstransit', 'header:correlation-id', 'correlationid'),
     ('masstransit', 'header:conversation-id', 'conversationid'),
     ('modulith', 'header:listener', 'listenerid')
-  ) d(of_layout, field, names) where coalesce(d.of_layout, layout) = layout;
+  ) d(of_layout, field, names)
+  where coalesce(d.of_layout, layout) = layout;
 
   if layout = 'wolverine' then
     -- This layout's optional timestamp column is only for recovery. The envelope has the time of
     -- the message.
-    m := m - 'time';
+    guessed := guessed - 'time';
   end if;
 
-  return m - '{aggregate,sent_time,correlation}'::text[] || jsonb_strip_nulls(jsonb_build_object(
-    'layout', layout,
-    'time', m ->> 'sent_time',
-    'subject', coalesce(m ->> 'correlation', (m ->> 'aggregate') || ':' || (m ->> 'subject')),
-    'type', case layout
-      when 'debezium' then (m ->> 'aggregate') || coalesce('.' || (m ->> 'type'), '') end,
-    'order', {schema}.adopt_column(relation, 'sequencenumber seq position id', '{int4,int8}'),
-    'unsent', coalesce(
-      quote_ident({schema}.adopt_column(relation, 'completiondate sentat publishedat processedat '
-        'processedon processedonutc dispatchedat deliveredat')) || ' is null',
-      quote_ident({schema}.adopt_column(relation, 'sent published processed dispatched delivered',
-        '{bool}'))
-        || ' is not true',
-      -- Debezium reads the WAL and marks nothing. The other two delete the rows that they have
-      -- sent.
-      case when layout = 'debezium' then 'false'
-        when layout in ('wolverine', 'masstransit') then 'true' end)));
+  return guessed - '{aggregate,sent_time,correlation}'::text[]
+    || jsonb_strip_nulls(jsonb_build_object(
+      'layout', layout,
+      'time', guessed ->> 'sent_time',
+      'subject', coalesce(
+        guessed ->> 'correlation',
+        (guessed ->> 'aggregate') || ':' || (guessed ->> 'subject')),
+      'type', case layout when 'debezium'
+        then (guessed ->> 'aggregate') || coalesce('.' || (guessed ->> 'type'), '') end,
+      'order', {schema}.adopt_column(relation, 'sequencenumber seq position id', '{int4,int8}'),
+
+      -- A row is unsent if it lacks the time of its sending, or else the flag.
+      'unsent', coalesce(
+        quote_ident({schema}.adopt_column(relation,
+          'completiondate sentat publishedat processedat '
+          'processedon processedonutc dispatchedat deliveredat')) || ' is null',
+        quote_ident({schema}.adopt_column(relation,
+          'sent published processed dispatched delivered', '{bool}')) || ' is not true',
+        case
+          -- Debezium reads the WAL and marks nothing.
+          when layout = 'debezium' then 'false'
+          -- These two delete the rows that they have sent.
+          when layout in ('wolverine', 'masstransit') then 'true'
+        end)));
 end
 $$;
 
@@ -109,9 +134,12 @@ begin
     perform {schema}.check_headers(jsonb_build_object(substr(field, 8), ''), null);
   end if;
 
-  if value !~ '[{}]' and (field in ('id', 'payload', 'time', 'headers') or exists (
-      select from pg_attribute a
-      where a.attrelid = relation and a.attnum > 0 and a.attname = value)) then
+  -- A value without braces is a column if the field cannot be a constant, or if there is a column
+  -- of that name.
+  if value !~ '[{}]'
+      and (field in ('id', 'payload', 'time', 'headers') or exists (
+        select from pg_attribute a
+        where a.attrelid = relation and a.attnum > 0 and a.attname = value)) then
     value := '{' || value || '}';
   end if;
 
@@ -134,7 +162,7 @@ create or replace function {schema}.adopt_mapping(relation regclass, given jsonb
   language plpgsql as $$
 declare
   layout text := coalesce(given ->> 'layout', {schema}.adopt_layout(relation));
-  m jsonb;
+  mapping jsonb;
   field text;
 begin
   if layout not in ('debezium', 'wolverine', 'masstransit', 'modulith', 'custom') then
@@ -143,50 +171,55 @@ begin
         to_json(layout)));
   end if;
 
-  select jsonb_object_agg(f.key, {schema}.adopt_member(relation, f.key, f.value)) into m
+  select jsonb_object_agg(f.key, {schema}.adopt_member(relation, f.key, f.value)) into mapping
     from jsonb_each_text({schema}.adopt_defaults(relation, layout) || jsonb_strip_nulls(given)) f
     where f.value <> '';
 
   foreach field in array '{id,type,payload}'::text[] loop
     -- Older MassTransit tables have the type only in the envelope.
-    continue when m ? field or (layout, field) = ('masstransit', 'type');
+    continue when mapping ? field or (layout, field) = ('masstransit', 'type');
     perform {schema}.refuse('PR002', field,
       format('%s: no column of %s was recognized', field, relation),
-      (select format('Name one with --%s: %s.', field, string_agg(a.attname, ', '
-        order by a.attnum))
+      (select format('Name one with --%s: %s.',
+         field, string_agg(a.attname, ', ' order by a.attnum))
        from pg_attribute a where a.attrelid = relation and a.attnum > 0 and not a.attisdropped));
   end loop;
 
-  if not m ? 'unsent' then
+  if not mapping ? 'unsent' then
     perform {schema}.refuse('PR002', 'unsent',
       format('unsent: cannot tell which rows of %s were sent', relation),
       'Give a condition such as --unsent "status = ''new''", '
       'or --unsent true if sent rows are deleted.');
   end if;
 
-  -- The trigger has the rights of Postrider's owner, and would read any object that a writer names.
+  -- Large objects are refused. The trigger has the rights of Postrider's owner, so it would read
+  -- any object whose oid a writer inserts.
   select f.key into field
-    from jsonb_each_text(m - 'unsent') f, unnest({schema}.watch_parts(f.value)) p(name)
+    from jsonb_each_text(mapping - 'unsent') f, unnest({schema}.watch_parts(f.value)) p(name)
     where ({schema}.watch_type(relation, p.name)).id = 'oid'::regtype
       and f.key in ('payload', 'headers');
   if found then
     perform {schema}.refuse('PR002', field,
-      format('%s: %s holds large objects (oid)', field, m ->> field),
+      format('%s: %s holds large objects (oid)', field, mapping ->> field),
       'Store the value in a text, jsonb or bytea column; in JPA, remove @Lob.');
   end if;
 
-  if ({schema}.watch_type(relation, btrim(m ->> 'payload', '{}'))).id = 'bytea'::regtype then
-    m := m - 'payload' || jsonb_build_object('bytes', m -> 'payload');
+  -- A binary payload becomes the field `bytes`.
+  if ({schema}.watch_type(relation, btrim(mapping ->> 'payload', '{}'))).id = 'bytea'::regtype then
+    mapping := mapping - 'payload' || jsonb_build_object('bytes', mapping -> 'payload');
   end if;
 
-  -- Whoever selects rows by their destination knows better which of them are events.
-  return m - case when '{' || split_part(m ->> 'only', '=', 1) || '}' = m ->> 'destination'
-    then 'destination' else '' end;
+  -- If `only` selects rows by their destination, it replaces the guess in `adopt_only_sql`.
+  return mapping - case
+    when '{' || split_part(mapping ->> 'only', '=', 1) || '}' = mapping ->> 'destination'
+      then 'destination'
+    else ''
+  end;
 end
 $$;
 
--- Returns the expression that turns the row `new` into an object of texts. It uses only output
--- functions, so no cast written by the table's owner runs with the rights of Postrider's owner.
+-- Returns the expression that turns the row `new` into its `source`. It uses only output functions,
+-- so no cast written by the table's owner runs with the rights of Postrider's owner.
 create or replace function {schema}.adopt_source_sql(relation regclass) returns text
   language sql stable as $$
   select format(E'jsonb_object(array[\n      %s])', string_agg(
@@ -196,59 +229,78 @@ create or replace function {schema}.adopt_source_sql(relation regclass) returns 
   where a.attrelid = relation and a.attnum > 0 and not a.attisdropped and a.attgenerated <> 'v'
 $$;
 
--- Returns the expression that fills in the templates from `source`. It is null if a column is
--- missing.
+-- Returns the expression that turns `source` into `fields`. The mapped headers are together in the
+-- field `named`. The expression yields null if a column is missing.
 create or replace function {schema}.adopt_fields_sql(mapping jsonb) returns text
   language sql stable as $$
   with field as (
     select f.key as name, starts_with(f.key, 'header:') as is_header, parts,
-      case when parts = '{}' then quote_literal(f.value)
+      case
+        -- A constant.
+        when parts = '{}' then quote_literal(f.value)
+        -- One column, which may be null.
         when f.value = '{' || parts[1] || '}' then format('source ->> %L', parts[1])
         else format('format(%L%s)',
           regexp_replace(replace(f.value, '%', '%%'), '\{[^{}]+\}', '%s', 'g'),
           (select string_agg(format(', source ->> %L', p.name), '' order by p.place)
-           from unnest(parts) with ordinality p(name, place))) end as value
+           from unnest(parts) with ordinality p(name, place)))
+      end as value
     from jsonb_each_text(mapping - '{order,only,unsent}'::text[]) f,
       {schema}.watch_parts(f.value) parts
   )
+
   select format(E'case when source ?& %L then jsonb_build_object(\n    %s%s) end',
     array(select distinct unnest(f.parts) from field f order by 1),
     string_agg(format('%L, %s', name, value), E',\n    ') filter (where not is_header),
+    -- A header's name begins after the seven characters of `header:`.
     E',\n    ''named'', jsonb_object(array['
-      || string_agg(format('%L, %s', substr(name, 8), value), ', ')
-        filter (where is_header) || '])')
+      || string_agg(format('%L, %s', substr(name, 8), value), ', ') filter (where is_header)
+      || '])')
   from field
 $$;
 
 -- Returns the condition on `new` that selects the rows to forward, or null for all rows.
--- MassTransit publishes an event to a topic, or to an exchange named `Namespace:Type`. Its commands
--- go to queues, and its responses have a request id.
 create or replace function {schema}.adopt_only_sql(mapping jsonb) returns text
   language sql stable as $$
-  select string_agg(c.condition, ' and ') from (
+  select string_agg(c.condition, ' and ')
+  from (
+    -- `only` is `COLUMN=PATTERN`, in which `*` is the only wildcard.
     select format('concat(new.%I) like %L', part[1],
       replace(regexp_replace(part[2], '[%_\\]', '\\\&', 'g'), '*', '%'))
-    from regexp_match(mapping ->> 'only', '^([^=]+)=(.*)$') part where part is not null
+    from regexp_match(mapping ->> 'only', '^([^=]+)=(.*)$') part
+    where part is not null
+
     union all
+
+    -- MassTransit's responses have a request id, and its events have none.
     select format('num_nulls(new.%I) = 1', btrim(mapping ->> 'request_id', '{}'))
     where mapping ? 'request_id'
+
     union all
+
+    -- Its commands go to queues. An event has no destination, or goes to an exchange named
+    -- `Namespace:Type`, or to a topic.
     select format('concat(new.%I) ~* %L', btrim(mapping ->> 'destination', '{}'),
-      '^$|^[^/]*//[^/]*/[^?]*(:|%3A)|[?&]type=topic') where mapping ? 'destination') c(condition)
+      '^$|^[^/]*//[^/]*/[^?]*(:|%3A)|[?&]type=topic')
+    where mapping ? 'destination'
+  ) c(condition)
 $$;
 
--- Returns the query for the rows that meet `condition`: `source`, `fields`, and their order. It
--- finds none if row security hides any from this role.
+-- Returns a query for the rows to forward that meet `condition`. Its columns are `source`,
+-- `fields`, and for the rows' order `place` and `address`.
 create or replace function {schema}.adopt_rows_sql(relation regclass, mapping jsonb, condition text)
   returns text language sql stable as $$
   select format(
     E'select s.*, %s as fields from (select %s as source, %s as place, new.ctid as address '
       'from %s new where (%s\n) and %s offset 0) s',
-    {schema}.adopt_fields_sql(mapping), {schema}.adopt_source_sql(relation),
+    {schema}.adopt_fields_sql(mapping),
+    {schema}.adopt_source_sql(relation),
     coalesce('new.' || quote_ident(mapping ->> 'order'), '0'),
+    -- If row security hides any row from this role, an empty set stands in for the table.
     case when row_security_active(relation)
       then format('(select *, null::tid as ctid from jsonb_populate_recordset(null::%s, ''[]''))',
         relation)
       else relation::text end,
-    condition, coalesce({schema}.adopt_only_sql(mapping), 'true'))
+    condition,
+    coalesce({schema}.adopt_only_sql(mapping), 'true'))
 $$;

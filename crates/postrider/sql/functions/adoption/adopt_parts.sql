@@ -1,54 +1,83 @@
 -- Accounts for every part of an outbox table: what an adoption makes of each column, constraint,
 -- partition key and policy.
 --
--- A part `stops` 'apply' if events would be wrong from the start. It stops 'finish' if its meaning
--- is lost once rows are deleted and the old relay is gone. The command line lets its user accept
--- either.
+-- Each part has a `fate`, which is a text for the user, and may have `stops`, the command that it
+-- stops until the user accepts it. That is 'apply' if events would be wrong from the start, and
+-- 'finish' if the part's meaning is lost once rows are deleted and the old relay is gone.
 
--- Lists the columns, with the event fields that each goes into and what its name says about it.
+-- Lists a table's columns. `fields` are those of the event that a column goes into, and it
+-- `selects` if it helps to decide which rows are forwarded. `meaning` is guessed from its name:
+--
+--   status       the row's state in the old relay
+--   mark         that the row is not to be sent
+--   schedule     when it is to be sent
+--   expiry       until when it may be sent
+--   sent         that it was sent
+--   bookkeeping  anything else that only the old relay needs
+--   request      that it is a response in MassTransit
 create or replace function {schema}.adopt_columns(relation regclass, mapping jsonb)
   returns table (number smallint, name text, fields text[], selects boolean, meaning text)
   language sql stable as $$
   select a.attnum, a.attname::text,
-    array(select replace(replace(f.key, 'header:', 'header '), 'bytes', 'payload')
+
+    -- fields
+    array(
+      select replace(replace(f.key, 'header:', 'header '), 'bytes', 'payload')
       from jsonb_each_text(mapping - '{unsent,only,request_id,destination}'::text[]) f
       where strpos(f.value, '{' || a.attname || '}') > 0 or (f.key, f.value) = ('order', a.attname)
       order by 1),
+
+    -- selects: `only`, `request_id`, `destination` or `unsent` names the column
     split_part(mapping ->> 'only', '=', 1) is not distinct from a.attname
-      or '{' || a.attname || '}' in (coalesce(mapping ->> 'request_id', ''),
-        coalesce(mapping ->> 'destination', ''))
+      or '{' || a.attname || '}'
+        in (coalesce(mapping ->> 'request_id', ''), coalesce(mapping ->> 'destination', ''))
       or strpos(mapping ->> 'unsent', '"' || a.attname || '"') > 0
       or a.attname = any(regexp_split_to_array(lower(mapping ->> 'unsent'), '\W+')),
-    case when loose ~ '^(outbox|delivery)?(status|state)$' then 'status'
-      when loose
-        ~ '^(is)?(cancell?ed|deleted|discarded|skipped|dead(lettered)?|abandoned|failed)(at|on)?$'
-          then 'mark'
-      when loose
-        ~ '^(notbefore|(scheduled|available|deliver|send|publish|run|execute|visible)(at|after|for))$'
+
+    -- meaning
+    case
+      when loose_name ~ '^(outbox|delivery)?(status|state)$' then 'status'
+
+      when loose_name ~ '^(is)?(cancell?ed|deleted|discarded|skipped|dead(lettered)?|abandoned|'
+          'failed)(at|on)?$'
+        then 'mark'
+
+      when loose_name ~ '^(notbefore|(scheduled|available|deliver|send|publish|run|execute|visible)'
+          '(at|after|for))$'
         then 'schedule'
-      when loose ~ '^(deliverby|expirationtime|expir(es|y)(at)?)$' then 'expiry'
-      when loose
-        ~ '^(is)?(sent|published|processed|dispatched|delivered|completion)(at|on|onutc|date)?$'
-          then 'sent'
-      when loose
-        ~ '^(last|next|num|completion)?(attempt|retr[yi]|tries|error|resubmission)|^(lock|claim|lease)'
-        or loose ~ '^(created|inserted|updated|modified)(at|on)$'
-        or a.attidentity <> '' or pg_get_serial_sequence(relation::text, a.attname) is not null
-        or mapping ->> 'layout' = 'wolverine' and loose in ('ownerid', 'timestamp')
+
+      when loose_name ~ '^(deliverby|expirationtime|expir(es|y)(at)?)$' then 'expiry'
+
+      when loose_name ~ '^(is)?(sent|published|processed|dispatched|delivered|completion)'
+          '(at|on|onutc|date)?$'
+        then 'sent'
+
+      when loose_name ~ '^(last|next|num|completion)?(attempt|retr[yi]|tries|error|resubmission)|'
+          '^(lock|claim|lease)'
+        or loose_name ~ '^(created|inserted|updated|modified)(at|on)$'
+        or a.attidentity <> ''
+        or pg_get_serial_sequence(relation::text, a.attname) is not null
+        or mapping ->> 'layout' = 'wolverine' and loose_name in ('ownerid', 'timestamp')
         or mapping ->> 'layout' = 'masstransit'
-          and loose ~ '^(inbox.*|outboxid|properties|initiatorid|(source|response|fault)address)$'
-            then 'bookkeeping'
-      when mapping ->> 'layout' = 'masstransit' and loose = 'requestid' then 'request' end
-  from pg_attribute a, replace(lower(a.attname), '_', '') loose
+          and loose_name
+            ~ '^(inbox.*|outboxid|properties|initiatorid|(source|response|fault)address)$'
+        then 'bookkeeping'
+
+      when mapping ->> 'layout' = 'masstransit' and loose_name = 'requestid' then 'request'
+    end
+  from pg_attribute a, replace(lower(a.attname), '_', '') loose_name
   where a.attrelid = relation and a.attnum > 0 and not a.attisdropped
 $$;
 
 -- Lists the parts of a table, judging only by the catalog.
 create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb)
   returns table (kind text, name text, fate text, stops text) language sql stable as $$
-  with col as materialized (select * from {schema}.adopt_columns(relation, mapping))
+  with table_column as materialized (select * from {schema}.adopt_columns(relation, mapping))
+
+  -- A column stops `finish` if nothing uses it, unless it is known to be the old relay's.
   (select 'column', c.name,
-    case when c.fields <> '{}' then 'gives the ' || array_to_string(c.fields, ', ')
+    case
+      when c.fields <> '{}' then 'gives the ' || array_to_string(c.fields, ', ')
       when c.meaning = 'request' and c.selects then 'marks responses, which stay with the old relay'
       when c.meaning = 'request'
         then 'marks responses, which would be deleted; adopt the table again to keep them'
@@ -56,64 +85,97 @@ create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb
       when c.meaning in ('schedule', 'expiry')
         then 'is ignored: events are sent at once and do not expire'
       when c.meaning is not null then 'is the old relay''s own, and is not sent'
-      else 'reaches no recipient; map it, for example with --header' end,
+      else 'reaches no recipient; map it, for example with --header'
+    end,
     case when c.fields = '{}' and not c.selects and coalesce(c.meaning, 'request') = 'request'
       then 'finish' end
-  from col c order by c.number)
+  from table_column c
+  order by c.number)
+
   union all
+
+  -- A unique index prevents no repeats once the rows are deleted. It stops `finish` unless the
+  -- event's id takes that task over, or the index covers a generated value.
   (select 'constraint', (select x.relname::text from pg_class x where x.oid = i.indexrelid),
-    case when u.is_id and u.has_time and not u.is_generated
+    case
+      when covers.is_id and covers.has_time and not covers.is_generated
         then 'covers the event''s id, which depends on the row''s time unless it is a UUID; '
           || 'to prevent repeats once rows are deleted, add --time '''''
-      when u.is_id
+      when covers.is_id
         then 'covers the event''s id; once rows are deleted, '
-             'the idempotency window prevents repeats'
-      when u.is_generated then 'covers a generated value, and prevents no repeats'
+          'the idempotency window prevents repeats'
+      when covers.is_generated then 'covers a generated value, and prevents no repeats'
       else 'is unique, and prevents repeats only while rows stay; make its column the --id, '
-           'with --time ''''' end,
-    case when not (u.is_id and (i.indisprimary or not u.has_time) or u.is_generated)
+        'with --time '''''
+    end,
+    case when not (covers.is_id and (i.indisprimary or not covers.has_time) or covers.is_generated)
       then 'finish' end
-  from pg_index i, lateral (
-    select coalesce(bool_and(c.number = any(i.indkey)) filter (where 'id' = any(c.fields)),
-      false) as is_id,
-      coalesce(bool_or(c.number = any(i.indkey)
-        and pg_get_serial_sequence(relation::text, c.name) is not null),
-        false) as is_generated,
-      bool_or('time' = any(c.fields)) and not exists (select from pg_attribute a
-        where a.attrelid = relation and a.attnum = any(i.indkey)
-          and a.atttypid = 'uuid'::regtype) as has_time
-    from col c) u
+  from pg_index i,
+    lateral (
+      select
+        -- The index has every column of the event's id.
+        coalesce(bool_and(c.number = any(i.indkey)) filter (where 'id' = any(c.fields)), false)
+          as is_id,
+        coalesce(
+          bool_or(c.number = any(i.indkey)
+            and pg_get_serial_sequence(relation::text, c.name) is not null),
+          false) as is_generated,
+        -- The event's id depends on the row's time too, which that of a UUID does not.
+        bool_or('time' = any(c.fields)) and not exists (
+          select from pg_attribute a
+          where a.attrelid = relation and a.attnum = any(i.indkey)
+            and a.atttypid = 'uuid'::regtype) as has_time
+      from table_column c
+    ) covers
   where i.indrelid in (select relation union select t.relid from pg_partition_tree(relation) t)
-    and (i.indisunique or i.indisexclusion) and not exists (
-      select from pg_inherits h where h.inhrelid = i.indexrelid)
+    and (i.indisunique or i.indisexclusion)
+    and not exists (select from pg_inherits h where h.inhrelid = i.indexrelid)
   order by 2)
+
   union all
-  (select 'constraint', k.conname::text, case when k.confrelid = relation
-    then 'refers to the rows, so `finish` cannot delete them'
-      else 'still applies to writers' end, null
-  from pg_constraint k where k.conparentid = 0
-    and (k.conrelid = relation and k.contype in ('c', 'f') or k.confrelid = relation) order by 2)
+
+  -- Checks, and foreign keys in both directions.
+  (select 'constraint', k.conname::text,
+    case when k.confrelid = relation then 'refers to the rows, so `finish` cannot delete them'
+      else 'still applies to writers' end,
+    null
+  from pg_constraint k
+  where k.conparentid = 0
+    and (k.conrelid = relation and k.contype in ('c', 'f') or k.confrelid = relation)
+  order by 2)
+
   union all
+
+  -- A partition key stops `apply` if the old relay seems to change it, and `only` does not use it.
   (select distinct 'partition key', c.name,
     case when m.moves
       then format('changes when a row is sent. A row that moves to another partition counts as '
-      'inserted, and would be sent again; select new rows with --only %s=VALUE', c.name)
+        'inserted, and would be sent again; select new rows with --only %s=VALUE', c.name)
       else 'must not change: a row that moves to another partition counts as inserted' end,
     case when m.moves then 'apply' end
   from pg_partition_tree(relation) t
-  join col c on c.name = any(regexp_split_to_array(pg_get_partkeydef(t.relid), '\W+'))
-    or strpos(pg_get_partkeydef(t.relid), '"' || c.name || '"') > 0
+  join table_column c
+    on c.name = any(regexp_split_to_array(pg_get_partkeydef(t.relid), '\W+'))
+      or strpos(pg_get_partkeydef(t.relid), '"' || c.name || '"') > 0
   cross join lateral (
-    select split_part(mapping ->> 'only', '=', 1) is distinct from c.name and c.fields = '{}'
-    and (c.selects or c.meaning in ('status', 'mark', 'sent')) is true) m(moves))
+    select split_part(mapping ->> 'only', '=', 1) is distinct from c.name
+      and c.fields = '{}'
+      and (c.selects or c.meaning in ('status', 'mark', 'sent')) is true) m(moves))
+
   union all
+
   (select 'policy', p.polname::text,
     case when t.relforcerowsecurity and t.relrowsecurity
       then 'is forced, so it may keep `finish` from deleting rows; every insert is forwarded'
       else 'does not restrict which rows are forwarded' end,
     case when t.relforcerowsecurity and t.relrowsecurity then 'finish' end
-  from pg_policy p join pg_class t on t.oid = p.polrelid where p.polrelid = relation order by 2)
+  from pg_policy p
+  join pg_class t on t.oid = p.polrelid
+  where p.polrelid = relation
+  order by 2)
+
   union all
+
   select 'layout', 'wolverine',
     'has no rows for local queues, or for endpoints that are not durable', null
   where mapping ->> 'layout' = 'wolverine'
@@ -128,37 +190,55 @@ declare
   doubt record;
   example text;
 begin
+  -- Each doubt has the meaning of the columns to check, the rows to search, a condition on the
+  -- column's text `v`, and the fate if a row meets it. In a condition, $2 is true if the event
+  -- keeps the order that the payload's keys have in the table.
   for doubt in
-    select c.name, d.* from {schema}.adopt_columns(relation, mapping) c
+    select c.name, d.*
+    from {schema}.adopt_columns(relation, mapping) c
     join (values
       ('status', unsent,
         $if$v !~* '^(new|pending|created|ready|open|unsent|unpublished|queued|waiting|retry.*|0)$'$if$,
         'is %L in rows that would be sent; exclude them with --unsent'),
-      ('mark', unsent, $if$v not in ('f', '0')$if$,
+
+      ('mark', unsent,
+        $if$v not in ('f', '0')$if$,
         'is %L in rows that would be sent; exclude them with --unsent'),
+
+      -- A time in the future, as a Unix time or as a timestamp.
       ('schedule', sample,
         $if$case when v ~ '^\d{10}' then left(v, 10)::bigint > extract(epoch from now())
         else v ~ '^\d{4}-' and v > now()::text end$if$,
-          'is %L in a row, which would be sent at once'),
+        'is %L in a row, which would be sent at once'),
+
       ('expiry', sample, 'true', 'is %L in a row, but events do not expire'),
+
       ('payload', sample,
         $if$v ~ '^[0-9]{4,10}$' and v in (select oid::text from pg_largeobject_metadata)$if$,
         'holds the numbers of large objects, such as %s, and not their contents; '
         'store the text itself'),
-      ('payload', sample, $if$not $2 and v ~ '\{\s*"(\$type|\$id|@type|@class)"'$if$,
+
+      -- Serializers in .NET and Java expect such a key to come first.
+      ('payload', sample,
+        $if$not $2 and v ~ '\{\s*"(\$type|\$id|@type|@class)"'$if$,
         'has JSON whose readers may depend on the order of its keys, which changes; '
         'keep it with --verbatim')
-    ) d(meaning, rows, condition, fate) on case d.meaning
-      when 'payload' then 'payload' = any(c.fields)
-      else d.meaning = c.meaning and c.fields = '{}' and not c.selects
-        and (d.meaning <> 'status' or mapping ->> 'layout' = 'custom') end
+    ) d(meaning, rows, condition, fate)
+      on case d.meaning
+        when 'payload' then 'payload' = any(c.fields)
+        -- The other doubts concern only columns that the mapping does not use.
+        else d.meaning = c.meaning and c.fields = '{}' and not c.selects
+          and (d.meaning <> 'status' or mapping ->> 'layout' = 'custom')
+      end
     order by c.number
   loop
     execute format(
-      'select left(v, 40) from (%s) u, concat(u.source ->> $1) v where v <> '''' and %s limit 1',
-      doubt.rows, doubt.condition) into example
-      using doubt.name, mapping ? 'verbatim'
-        or ({schema}.watch_type(relation, doubt.name)).id = 'jsonb'::regtype;
+        'select left(v, 40) from (%s) u, concat(u.source ->> $1) v where v <> '''' and %s limit 1',
+        doubt.rows, doubt.condition)
+      into example
+      using doubt.name,
+        mapping ? 'verbatim' or ({schema}.watch_type(relation, doubt.name)).id = 'jsonb'::regtype;
+
     if example is not null then
       return query select doubt.name, format(doubt.fate, example);
     end if;
@@ -166,7 +246,8 @@ begin
 end
 $$;
 
--- Returns the parts of a table as `adopt_begin` would treat them, as an array of objects.
+-- Returns the parts of a table as `adopt_begin` would treat them, as an array of objects. A column
+-- whose values would be misread gets that fate instead, and stops 'apply'.
 create or replace function {schema}.adopt_plan_parts(relation regclass, given jsonb) returns jsonb
   language plpgsql set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO'
   set bytea_output = 'hex' set row_security = off as $$
@@ -178,9 +259,13 @@ declare
     {schema}.adopt_rows_sql(relation, a.mapping, 'true'));
 begin
   return (
-    select jsonb_agg(jsonb_build_object('kind', p.kind, 'name', p.name,
-      'fate', coalesce(m.fate, p.fate),
-      'stops', case when m.fate is null then p.stops else 'apply' end) order by p.ordinality)
+    select jsonb_agg(
+      jsonb_build_object(
+        'kind', p.kind,
+        'name', p.name,
+        'fate', coalesce(m.fate, p.fate),
+        'stops', case when m.fate is null then p.stops else 'apply' end)
+      order by p.ordinality)
     from {schema}.adopt_parts(relation, a.mapping) with ordinality p
     left join {schema}.adopt_misreads(relation, a.mapping, unsent, sample) m
       on (p.kind, p.name) = ('column', m.name));

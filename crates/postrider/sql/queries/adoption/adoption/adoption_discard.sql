@@ -13,9 +13,13 @@ with named as (
     and r.adoption_id = :adoption_id
     and r.problem is not null
   for update
-), gone as (
+),
+
+-- Deletes only if every one of the rows was found.
+gone as (
   delete from {schema}.adoption_row r
   where r.id = any(:row_ids) and :row_ids <@ array(table named)
   returning 1
 )
+
 select case when exists (table gone) then 'discarded' else 'no_row' end as outcome

@@ -62,11 +62,12 @@ fanned_out as materialized (
   cross join lateral (
     select array(
       select case
-        when u.of in (select k.id from {schema}.subscription k where k.batch_max is not null)
+        when u.subscription_id in (
+          select k.id from {schema}.subscription k where k.batch_max is not null)
           then {schema}.row_of(u.id)
         else u.id
       end
-      from unnest(f.subscription_ids, f.job_ids) u(of, id)
+      from unnest(f.subscription_ids, f.job_ids) u(subscription_id, id)
     ) as job_ids
     from {schema}.fanout f
     where f.seq = s.seq and f.occurred_at = s.occurred_at

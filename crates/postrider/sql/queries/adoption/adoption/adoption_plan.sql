@@ -4,17 +4,25 @@
 --   :table    text   the table's name
 --   :mapping  jsonb  the part of the mapping that the caller gave
 --
--- Always one row. Another installation would derive the same ids from rows that are numbered and
--- have no precise time, unless this one has a scope; see `functions/adoption/adopt_ids.sql`.
-select p.*, {schema}.adopt_plan_parts(:table::text::regclass, :mapping) as parts,
+-- Always one row. `may_repeat_ids` says that another installation could derive the same event ids;
+-- see `functions/adoption/adopt_ids.sql`.
+select p.*,
+  {schema}.adopt_plan_parts(:table::text::regclass, :mapping) as parts,
+
+  -- This database has no scope.
   (select s.installation = '' from {schema}.setting s)
-    and not exists (select from {schema}.fleet_join j where j.name is not null)
+    and not {has_fleet_name}
     and (
-      select count(*) filter (where strpos(p.mapping ->> 'id', '{' || a.attname || '}') > 0
-          and a.atttypid = any('{int2,int4,int8,numeric}'::regtype[])) > 0
-        and count(*) filter (where strpos(p.mapping ->> 'time', '{' || a.attname || '}') > 0
-          and a.atttypid = any('{timestamp,timestamptz}'::regtype[])
-          and a.atttypmod not between 0 and 2) = 0
+      select
+        -- The rows are numbered.
+        count(*) filter (
+          where strpos(p.mapping ->> 'id', '{' || a.attname || '}') > 0
+            and a.atttypid = any('{int2,int4,int8,numeric}'::regtype[])) > 0
+        -- They have no time with at least three decimals.
+        and count(*) filter (
+          where strpos(p.mapping ->> 'time', '{' || a.attname || '}') > 0
+            and a.atttypid = any('{timestamp,timestamptz}'::regtype[])
+            and a.atttypmod not between 0 and 2) = 0
       from pg_attribute a
       where a.attrelid = :table::text::regclass and not a.attisdropped
     ) as may_repeat_ids
