@@ -7,78 +7,119 @@
 -- and names under four characters would be found everywhere.
 create or replace function {schema}.mention_pattern(w jsonb) returns text
   language sql immutable as $$
-  with leaf as (
+  with payload_value as (
     select v #>> '{}' as name
     from jsonb_path_query(w -> 'payload',
       'strict $.** ? (@.type() != "object" && @.type() != "array")') v
-  ), names as (
+  ),
+
+  names as (
     select w ->> 'subject' as name
     union all
-    select min(name) from leaf having count(*) = 1
+    select min(name) from payload_value having count(*) = 1
     union all
     select w ->> 'tenant' where (w -> 'delete')::boolean and not w ?| '{subject,payload}'
   )
-  -- A word also begins after the `\n` of a JSON string, and after an escaped byte. An address is
-  -- the same in any case and within a file's name, while `acme-2` and `acme/eu` are other tenants.
+
+  -- An email address is the same in any case.
   select case when bool_or(k.is_address) then '(?i)' else '' end || string_agg(
+    -- A word also begins after the `\n` of a JSON string, and after an escaped byte.
     format('(?:^|[^[:alnum:]%1$s]|\\[nrt]|\\[0-7]{3})%2$s(?![[:alnum:]%1$s]%3$s)',
+      -- %1: what else continues a word. `acme-2` is not `acme`, but an address is found within a
+      -- file's name too.
       case when not k.is_address then '_-' end,
-      regexp_replace(form, '[][\\^$.|?*+(){}]', '\\\&', 'g'),
-      case when not w ?| '{subject,payload}' then '|/[[:alnum:]]' end), '|')
-  from names, lateral (select name like '%@%') k(is_address),
-    lateral (select name union select substring(to_json(name)::text from '^"(.*)"$')
-      union select encode(convert_to(name, 'UTF8'), 'escape')) f(form)
+      -- %2: the name, with its special characters escaped.
+      regexp_replace(spelling, '[][\\^$.|?*+(){}]', '\\\&', 'g'),
+      -- %3: `acme/eu` is another tenant than `acme`.
+      case when not w ?| '{subject,payload}' then '|/[[:alnum:]]' end),
+    '|')
+  from names,
+    lateral (select name like '%@%') k(is_address),
+    -- The name as it is spelled in text, in JSON and in a `bytea`.
+    lateral (
+      select name
+      union
+      select substring(to_json(name)::text from '^"(.*)"$')
+      union
+      select encode(convert_to(name, 'UTF8'), 'escape')) f(spelling)
   where length(name) >= 4 and name !~ '^[-+.0-9]+$'
 $$;
 
--- Returns the query for a table's mentions, in which $1 is the pattern, $2 the tenant or null, and
--- the rows have $3 < `key` <= $4. Other tenants' rows are theirs, whatever they name. Unless the
--- erasure deletes, envelopes stay and only the columns that may quote a payload are searched.
+-- Returns the query for up to ten mentions in the table `source`, or null if it has no column to
+-- search. `name` is the table's name, and `key` the column by which it is read in chunks, or null.
+-- The query has these parameters:
+--
+--   $1      the pattern
+--   $2      the tenant, or null for all
+--   $3, $4  the bounds of the chunk: $3 < key <= $4
+--   $5      whether the whole tenant is selected, in which case rows without a tenant count too
 create or replace function {schema}.mentions_sql(
   source regclass, name text, key text, deletes boolean)
   returns text language sql stable as $$
-  select format('select array(select concat(%L, '' '' || %s, '': '', c.name) from %s t '
+  select format(
+    'select array(select concat(%L, '' '' || %s, '': '', c.name) from %s t '
       'cross join lateral (values %s) c(name, value) where %s and %s and c.value ~ $1 limit 10)',
-    name, coalesce('t.' || key, 'null'), source,
-    string_agg(format(case when a.atttypid = 'bytea'::regtype
-      then '(%L, encode(t.%1$I, ''escape''))'
-      when (name, a.attname) = ('job_step', 'selection') then '(%L, t.selection ->> ''filter'')'
-      when name = 'job_step' and not deletes
-        then '(%L, coalesce(%s.copied_event(t) - ''{subject,key,tenant,type}''::text[], '
-             't.output)::text)'
-      else '(%L, t.%1$I::text collate "default")' end, a.attname, {schema_literal}), ', '),
+    name,
+    coalesce('t.' || key, 'null'),
+    source,
+
+    -- Each column to search, as its name and its text.
+    string_agg(
+      format(
+        case
+          when a.atttypid = 'bytea'::regtype then '(%L, encode(t.%1$I, ''escape''))'
+          when (name, a.attname) = ('job_step', 'selection')
+            then '(%L, t.selection ->> ''filter'')'
+          -- An event's envelope stays unless the erasure deletes, also in the copy of a wait.
+          when name = 'job_step' and not deletes
+            then '(%L, coalesce(%s.copied_event(t) - ''{subject,key,tenant,type}''::text[], '
+              't.output)::text)'
+          else '(%L, t.%1$I::text collate "default")'
+        end,
+        a.attname, {schema_literal}),
+      ', '),
+
+    -- The rows of the chunk.
     coalesce('t.' || key || ' > $3 and t.' || key || ' <= $4', 'true'),
-    case when name in ('job_attempt', 'log_entry') then format('coalesce(coalesce(
+
+    -- The rows that may be the tenant's. Those of other tenants are theirs, whatever they name.
+    case
+      when name in ('job_attempt', 'log_entry') then format('coalesce(coalesce(
         (select j.tenant from %1$s.job j where j.id = t.job_id),
         (select h.tenant from %1$s.job_history h where h.id = t.job_id limit 1)) = $2, true)',
-          {schema_literal})
+        {schema_literal})
       when name = 'group_member' then format('t.job_id > 0 and t.place is not null and coalesce(
         (select g.tenant = $2 or $5 and g.tenant = '''' from %s.job_group g
           where g.id = t.group_id), true)', {schema_literal})
       when name = 'job_step' then format('($2 is null or $5 and t.tenant = ''''
         or $2 in (t.tenant, %s.copied_event(t) ->> ''tenant''))', {schema_literal})
+      -- An entry about a key may be another tenant's, and `erasure_rules` finds those of this one.
       when name = 'audit' then 't.target not like ''subscription/%/%/%'''
       when name = 'routing_history' then 'coalesce(t.settings ->> ''tenant'' = $2, true)'
       -- A row that could not be read has no tenant.
       when name = 'adoption_row' then '(t.subject is null or coalesce(t.tenant = $2, true))'
       when exists (select from pg_attribute n where n.attrelid = source and n.attname = 'tenant')
         then 'coalesce(t.tenant in ($2, case when $5 then '''' else $2 end), true)'
-      else 'true' end)
-  from pg_attribute a join pg_type y on y.oid = a.atttypid
+      else 'true'
+    end)
+  from pg_attribute a
+  join pg_type y on y.oid = a.atttypid
   where a.attrelid = source and a.attnum > 0 and not a.attisdropped
-    and (a.attname in ('data', 'body', 'headers', 'arguments', 'output', 'error',
-        'last_error', 'report', 'held_reason', 'filter_error', 'problem')
-          or (name, a.attname) in (('adoption_row', 'source'), ('job_step', 'selection'))
-      or deletes and (y.typcategory = 'S' or y.typname in ('jsonb', 'jsonpath', '_text'))
-        -- Skips the columns that contain Postrider's own words, which a tenant may happen to be
-        -- called.
+    and (
+      -- The columns that may quote a payload are always searched.
+      a.attname in ('data', 'body', 'headers', 'arguments', 'output', 'error', 'last_error',
+        'report', 'held_reason', 'filter_error', 'problem')
+      or (name, a.attname) in (('adoption_row', 'source'), ('job_step', 'selection'))
+
+      -- An erasure that deletes searches all other text too. It skips the columns that contain
+      -- Postrider's own words, which a tenant may happen to be called.
+      or deletes
+        and (y.typcategory = 'S' or y.typname in ('jsonb', 'jsonpath', '_text'))
         and a.attname not in ('action', 'backoff', 'cancel_event', 'catch_up', 'cause', 'counts',
-          'discard_event', 'end_reason', 'file', 'format',
-          'glob', 'globs', 'declared_globs', 'include', 'lane_by', 'lane_on_failure', 'level',
-          'outcome',
-          'phase', 'queue', 'login_secrets', 'oauth_client_auth',
-          'result', 'role', 'schema_check', 'schema_name', 'scope', 'section', 'sink', 'source',
-          'type', 'via')
+          'discard_event', 'end_reason', 'file', 'format', 'glob', 'globs', 'declared_globs',
+          'include', 'lane_by', 'lane_on_failure', 'level', 'outcome', 'phase', 'queue',
+          'login_secrets', 'oauth_client_auth', 'result', 'role', 'schema_check', 'schema_name',
+          'scope', 'section', 'sink', 'source', 'type', 'via')
         and not (name = 'job_step' and a.attname in ('kind', 'outline', 'differences', 'hold'))
         and name not in ('awaited_type', 'migration', 'queue', 'source_outcome'))
   having count(*) > 0
@@ -98,19 +139,29 @@ declare
   last bigint;
 begin
   mentions := '{}';
+
+  -- The tables from `place` on, in the order of their names. Only a large one has a `key`.
   for source in
-    select * from (
+    select *
+    from (
       select row_number() over (order by c.relname) as number, c.oid::regclass as id, k.key,
         {schema}.mentions_sql(c.oid, c.relname, k.key, deletes) as query
-      from pg_class c, lateral (select case when c.relname = 'event' then 'seq'
-        when c.relname in ('job_attempt', 'job_step', 'group_member', 'log_entry') then 'job_id'
-        when c.relname in ('job', 'job_history', 'adoption_row', 'audit', 'endpoint', 'job_group',
-          'schedule') then 'id' end) k(key)
-      where c.relnamespace = {schema_literal}::regnamespace and c.relkind in ('r', 'p')
+      from pg_class c,
+        lateral (
+          select case
+            when c.relname = 'event' then 'seq'
+            when c.relname in ('job_attempt', 'job_step', 'group_member', 'log_entry') then 'job_id'
+            when c.relname in ('job', 'job_history', 'adoption_row', 'audit', 'endpoint',
+              'job_group', 'schedule') then 'id'
+          end) k(key)
+      where c.relnamespace = {schema_literal}::regnamespace
+        and c.relkind in ('r', 'p')
         and not c.relispartition
-        -- Copies that maintenance is moving hold nothing that their originals do not.
-        and c.relname !~ '_[0-9]{8}') t
-    where t.number >= place[1] and t.query is not null and pattern is not null order by t.number
+        -- The copies that maintenance is making contain nothing that their originals do not.
+        and c.relname !~ '_[0-9]{8}'
+    ) t
+    where t.number >= place[1] and t.query is not null and pattern is not null
+    order by t.number
   loop
     if source.number > place[1] then
       place := array[source.number, 0];
@@ -122,8 +173,10 @@ begin
         into last using place[2];
     end if;
 
-    execute source.query into mentions using pattern, w ->> 'tenant', place[2],
-      coalesce(last, 9223372036854775807), not w ?| '{subject,payload}';
+    execute source.query into mentions
+      using pattern, w ->> 'tenant', place[2], coalesce(last, 9223372036854775807),
+        not w ?| '{subject,payload}';
+
     if mentions = '{}' and last is not null then
       place[2] := last;
       return;

@@ -1,16 +1,22 @@
--- The parts of an erasure for steps and groups; `erase_rows.sql` explains their parameters.
+-- The steps of an erasure for what workflows store: groups, waits, and the results of children.
+-- `erase_selection.sql` explains their parameters.
+--
+-- The group of a parent's children has the type `postrider.children`, and `postrider.orphans` once
+-- the parent's step is gone. The condition `m.job_id > 0` lets a query use the partial index
+-- `group_member_of_job`.
 
--- Ends the selected groups without an event, which cancelling their jobs would otherwise cause.
--- Children cause none, so their group ends here only if it loses its name.
+-- The step `groups`: ends the selected groups without the event that cancelling their jobs would
+-- cause. A group of children causes none, so it ends here only if it is to lose its name.
 create or replace function {schema}.erase_groups(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
   deletes boolean := w -> 'delete';
   ids bigint[];
 begin
-  select case count(*) when 2000 then max(g.id) end, array_agg(g.id) filter (
-      where {schema}.is_selected(w, g.tenant, g.name, null, null, null)
-        and (deletes or g.finished_at is null and starts_with(g.type, 'postrider.') is not true))
+  select case count(*) when 2000 then max(g.id) end,
+      array_agg(g.id) filter (
+        where {schema}.is_selected(w, g.tenant, g.name, null, null, null)
+          and (deletes or g.finished_at is null and starts_with(g.type, 'postrider.') is not true))
     into last, ids
     from (select * from {schema}.job_group g where g.id > after order by g.id limit 2000) g;
 
@@ -19,7 +25,8 @@ begin
     return;
   end if;
 
-  -- A parent that the erasure spares must not wait for a group that it can no longer find.
+  -- Wakes the parents' waits. A parent that the erasure spares must not wait for a group that it
+  -- can no longer find.
   insert into {schema}.wait_call (subject_hash)
     select {schema}.subject_hash(g.tenant, g.type, g.name) from {schema}.job_group g
     where g.id = any(ids) and g.type = 'postrider.children';
@@ -34,40 +41,46 @@ begin
 end
 $$;
 
--- Selects the discard and cancel events of the selected enqueued jobs, which copy their arguments
--- under another subject. Each gets a mark, by which the later steps find it and its deliveries.
+-- The step `ends`: selects the discard and cancel events of the selected enqueued jobs, which copy
+-- their arguments under another subject. Each gets a mark, by which the later steps find it and its
+-- deliveries.
 create or replace function {schema}.erase_end_events(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
   first_job bigint;
   jobs bigint[];
-  ids uuid[];
+  event_ids uuid[];
   seqs bigint[];
   days date[];
   target text;
 begin
+  -- The selection of a whole tenant covers these events anyway.
   if not w ?| '{subject,payload}' then
     return;
   end if;
 
-  -- Skips the jobs without such an event.
+  -- Skips ahead to the first job with such an event. A job's row without a name has their ids.
   select case count(*) when 2000 then max(s.job_id) end, min(s.job_id) filter (where s.has_event)
     into last, first_job
     from (
       select s.job_id, coalesce(s.discard_event_id, s.cancel_event_id) is not null as has_event
-      from {schema}.job_step s where s.job_id > after and s.name = '' order by s.job_id limit 2000) s;
+      from {schema}.job_step s
+      where s.job_id > after and s.name = ''
+      order by s.job_id limit 2000) s;
   if first_job is null then
     return;
   end if;
 
   select * into last, jobs from {schema}.selected_jobs(w, 'job_history', first_job - 1);
-  ids := array(
-    select i.id from {schema}.job_step s, unnest(array[s.discard_event_id, s.cancel_event_id]) i(id)
+  event_ids := array(
+    select i.id
+    from {schema}.job_step s, unnest(array[s.discard_event_id, s.cancel_event_id]) i(id)
     where s.job_id = any(jobs) and s.name = '' and i.id is not null
       and (select h.event_seq is null from {schema}.job_history h where h.id = s.job_id limit 1));
+
   select array_agg(e.seq), array_agg(distinct e.occurred_at::date) into seqs, days
     from {schema}.event e
-    where e.id = any(ids) and e.headers -> 'postrider-erased' is null
+    where e.id = any(event_ids) and e.headers -> 'postrider-erased' is null
       and {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers) is not true;
 
   if (w -> 'dry_run')::boolean then
@@ -92,8 +105,9 @@ create or replace function {schema}.copied_event(s {schema}.job_step) returns js
   select case when {has_heard_event(step => s)} then s.output end
 $$;
 
--- Clears the copies of selected events in the waits of any job, with the filters that matched them.
--- Deletes the steps of expired jobs, and those that `erase_finished` has left.
+-- The step `waits`: clears the copies of selected events in the waits of any job, with the filters
+-- that matched them. Also deletes the steps of expired jobs, and the links that `erase_finished`
+-- has left.
 create or replace function {schema}.erase_waits(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -104,22 +118,24 @@ declare
   names text[];
 begin
   select s.job_id into last from {schema}.job_step s where s.job_id > after
-  order by s.job_id offset 1999 limit 1;
+    order by s.job_id offset 1999 limit 1;
+
   select array_agg(s.job_id), array_agg(s.name) into ids, names
     from {schema}.job_step s, {schema}.copied_event(s) e(event)
     where s.job_id > after and s.job_id <= coalesce(last, 9223372036854775807)
+      -- The step is a wait, and has not lost its subject to an erasure yet.
       and (s.subject_hash is not null or s.subject <> 'erased')
       and s.kind is distinct from 'children'
       and (deletes or not e.event -> 'headers' ? 'postrider-erased')
       -- A tenant's job may have waited for an event without a tenant.
       and exists (
         select from (values (s.tenant), (e.event ->> 'tenant')) t(tenant)
-        where {schema}.is_selected(
-          w, t.tenant, s.subject, e.event ->> 'key', e.event -> 'data',
-          -- Only the event itself has the mark of `erase_end_events`.
-          case when e.event -> 'headers' ?| '{postrider-discarded-job,postrider-cancelled-job}' then (
-            select o.headers - 'postrider-erased'
-            from {schema}.event_at(s.event_seq, s.event_occurred_at) o) end));
+        where {schema}.is_selected(w, t.tenant, s.subject, e.event ->> 'key', e.event -> 'data',
+          -- Only the event itself has the mark of `erase_end_events`, and not its copy.
+          case when e.event -> 'headers' ?| '{postrider-discarded-job,postrider-cancelled-job}'
+            then (
+              select o.headers - 'postrider-erased'
+              from {schema}.event_at(s.event_seq, s.event_occurred_at) o) end));
 
   counts := jsonb_build_object('other_rows', cardinality(ids));
   if (w -> 'dry_run')::boolean then
@@ -136,6 +152,7 @@ begin
       listed_up_to = null
     where s.job_id = any(ids) and (s.job_id, s.name) in (select * from unnest(ids, names));
 
+  -- A step with a mark goes if that is this erasure's. Any other goes if its job has expired.
   delete from {schema}.job_step s
     where s.job_id > after and s.job_id <= coalesce(last, 9223372036854775807)
       and coalesce(s.selection ->> 'erasure' = {schema}.link_mark(w),
@@ -145,7 +162,8 @@ end
 $$;
 
 -- Clears the results that are kept for the parents of these jobs. An output of null says nothing,
--- so it stays. So does the fact of an error, which the parent may have got before a retry succeeded.
+-- so it stays. An error becomes `[erased]` and not null, because the parent may have seen the
+-- failure before a retry succeeded.
 create or replace function {schema}.clear_child_results(ids bigint[]) returns void
   language sql as $$
   update {schema}.group_member m
@@ -154,9 +172,11 @@ create or replace function {schema}.clear_child_results(ids bigint[]) returns vo
   where m.job_id = any(ids) and m.job_id > 0 and (m.error <> '[erased]' or m.output <> 'null')
 $$;
 
--- Clears results that outlive their child: those of a selected tenant, and outputs that contain the
--- selected payload. Also clears those whose parent's step is gone. They could be anybody's, so they
--- are not counted, or every check would come to find some.
+-- The step `children`: clears results that outlive their child. These are those of a selected
+-- tenant, and outputs that contain the selected payload.
+--
+-- It also clears the results whose parent's step is gone, which could be anybody's. They are not
+-- counted, because the check of a finished erasure would fail as soon as another appears.
 create or replace function {schema}.erase_children(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -165,6 +185,7 @@ declare
 begin
   select m.job_id into last from {schema}.group_member m where m.job_id > after and m.job_id > 0
     order by m.job_id offset 1999 limit 1;
+
   select
       array_agg(m.job_id)
         filter (where {schema}.is_selected(w, g.tenant, null, null, m.output, null)),
