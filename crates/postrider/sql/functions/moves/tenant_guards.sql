@@ -1,13 +1,15 @@
 -- Refuses what would undo a tenant's move, or be lost in it, whichever program asks.
 
--- Refuses the retry of a job that has moved. It would run in both databases. `children_retry.sql`
--- has no check of its own, and a worker that has lost its lease can still send it.
+-- A trigger on `job_discarded`: refuses the retry of a job that has moved, which would run in both
+-- databases. `children_retry.sql` has no check of its own, and a worker that has lost its lease can
+-- still send it.
 create or replace function {schema}.refuse_moved_job() returns trigger
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  if ({reason_of(job => old)}) = 'moved' and exists (
-      select from {schema}.job j where j.id = old.id) then
+  -- A retry deletes the job from the history and inserts it into `job`.
+  if ({reason_of(job => old)}) = 'moved'
+      and exists (select from {schema}.job j where j.id = old.id) then
     raise object_not_in_prerequisite_state
       using message = format('job %s has %s', old.id, old.last_error),
       hint = 'It continues there, and cannot be retried here.';
@@ -16,25 +18,26 @@ begin
 end
 $$;
 
--- Refuses a change of an endpoint, a source or a group that a move would lose: in the source once
--- the copy may have begun, and in the target to the endpoint of a plan file, which the copy
--- replaces.
+-- A trigger that refuses a change which a move would lose. In the move's source, that is any change
+-- of the tenant's endpoints, secrets, webhook sources and groups after the switch. In the target,
+-- it is a change of an endpoint from a plan file, which the copy replaces.
 create or replace function {schema}.refuse_change_in_move() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
   m {schema}.tenant_move := {schema}.tenant_moving();
   changed_tenant text;
-  endpoint bigint;
+  changed_endpoint_id bigint;
 begin
   if m.id is null or current_setting('postrider.moving', true) = 'on' then
     return null;
   elsif tg_table_name = 'endpoint_secret' then
-    select n.id, n.tenant into endpoint, changed_tenant from {schema}.endpoint n
-    where n.id = new.endpoint_id;
+    select n.id, n.tenant into changed_endpoint_id, changed_tenant
+      from {schema}.endpoint n
+      where n.id = new.endpoint_id;
   else
     changed_tenant := coalesce(new.tenant, old.tenant);
     if tg_table_name = 'endpoint' then
-      endpoint := coalesce(new.id, old.id);
+      changed_endpoint_id := coalesce(new.id, old.id);
     end if;
   end if;
 
@@ -43,8 +46,9 @@ begin
   elsif m.switched_at is not null and tg_table_name = 'job_group' then
     raise serialization_failure using message = 'the tenant has moved to the database ' || m.target,
       hint = 'Repeat the transaction there.';
-  elsif m.switched_at is not null or m.is_target and exists (
-      select from {schema}.applied a where a.endpoint_id = endpoint) then
+  elsif m.switched_at is not null
+      or m.is_target
+        and exists (select from {schema}.applied a where a.endpoint_id = changed_endpoint_id) then
     perform {schema}.refuse('PR002', 'tenant',
       format('tenant: is moving from %s to %s', m.source, m.target),
       'Make the change in the new database, once the move has finished.');

@@ -1,8 +1,33 @@
--- Holds a tenant's new work in both databases of its move; `admin/tenant_move.rs` has the steps.
+-- Holds a tenant's new work in both databases of its move.
 --
--- A held event waits in `fanout_failure` for ever, and a held job is due a thousand years later. So
--- no engine needs to know of moves. Triggers hold new work, and run only during a move. They get
--- the tenant as an argument, because a writer with an old snapshot would not see the move's row.
+-- A held event waits in `fanout_failure` for ever. A held job is due `tenant_delay()` later, which
+-- is a thousand years, so any job that is due after `tenant_horizon()` is held. No engine therefore
+-- needs to know of moves.
+--
+-- Triggers hold new work, and exist only during a move. They get the tenant as an argument, because
+-- a writer with an old snapshot would not see the move's row. The move's own statements pass them
+-- by setting `postrider.moving`.
+--
+-- `src/admin/tenant_move.rs` runs the steps of a move. Each is a function `tenant_STEP`, which
+-- takes and returns JSON. A parameter named `plan` is the move's row as JSON.
+--
+--   Step                 Database  File
+--   standing, survey     both      tenant_survey.sql
+--   begin                both      this one
+--   freeze, switch       source    tenant_passes.sql
+--   export_next          source    tenant_export.sql
+--   import, copied_jobs  target    tenant_import.sql
+--   end_jobs, leave      source    tenant_leave.sql
+--   release              target    tenant_release.sql
+--   cancel               both      tenant_release.sql
+
+-- Signatures of earlier releases. They are dropped here and not in a migration, so that their
+-- callers are replaced in the same transaction. Versions 0.2.0 and 0.3.0 had the first, and version
+-- 0.1.1 the others.
+drop function if exists {schema}.is_moved_job({schema}.job_state, text),
+  {schema}.tenant_hold_event({schema}.event),
+  {schema}.tenant_thaw(boolean),
+  {schema}.tenant_note_fanout(bigint, timestamptz, integer, bigint);
 
 -- Returns whether a subscription's jobs move with their tenant. Alerts belong to their database.
 create or replace function {schema}.tenant_subscription_moves(id integer) returns boolean
@@ -14,7 +39,7 @@ begin
 end
 $$;
 
--- Returns whether an unfinished job moves.
+-- Returns whether an unfinished job moves with the tenant `moving`, or with its Citus `shard`.
 create or replace function {schema}.tenant_job_moves(j {schema}.job, moving text, shard bigint)
   returns boolean language sql stable as $$
   select {can_move(row => j)}
@@ -22,24 +47,28 @@ create or replace function {schema}.tenant_job_moves(j {schema}.job, moving text
     and {schema}.tenant_subscription_moves(j.subscription_id)
 $$;
 
-drop function if exists {schema}.is_moved_job({schema}.job_state, text);
-
+-- Returns all held jobs. It probes the index of claims once for each subscription and each of the
+-- four priorities.
 create or replace function {schema}.tenant_held_jobs() returns setof {schema}.job
   language sql stable as $$
-  select j.* from {schema}.subscription s, generate_series(1, 4) p, lateral (
-    select * from {schema}.job j
-    where j.subscription_id = s.id and j.priority = p
-      and j.due_at > {schema}.tenant_horizon() offset 0) j
+  select j.*
+  from {schema}.subscription s,
+    generate_series(1, 4) p,
+    lateral (
+      select * from {schema}.job j
+      where j.subscription_id = s.id and j.priority = p and j.due_at > {schema}.tenant_horizon()
+      offset 0) j
 $$;
 
+-- Returns all held events.
 create or replace function {schema}.tenant_held_events() returns setof {schema}.fanout_failure
   language sql stable as $$
   select * from {schema}.fanout_failure f
   where f.retry_at = 'infinity' and f.poisoned_at is null and not f.is_behind
 $$;
 
--- Holds an event. Its empty type keeps relays from setting the released events of its key aside
--- behind it.
+-- Holds an event. Relays set an event aside behind an earlier failure of its key if that is of an
+-- ordered type. The empty type keeps them from doing so with the events that are released first.
 create or replace function {schema}.tenant_hold_event(
   seq bigint, occurred_at timestamptz, tenant text, key text)
   returns void language sql as $$
@@ -49,9 +78,13 @@ create or replace function {schema}.tenant_hold_event(
     tenant_hold_event.key, '', 'infinity', 'waits for the move of its tenant')
 $$;
 
--- The trigger function that holds a moving tenant's new work. Its arguments are the tenant; the
--- shard or ''; the target if the tenant has switched to it, or ''; and whether the work is being
--- released. Released jobs run, retry and fan out, while new work waits its turn.
+-- The function of the triggers in `tenant_put_triggers`. It holds a moving tenant's new work, and
+-- after the switch refuses it. Its arguments are:
+--
+--   tg_argv[0]  the tenant
+--   tg_argv[1]  its Citus shard, or ''
+--   tg_argv[2]  the target's name if the tenant has switched to it, or ''
+--   tg_argv[3]  whether the held work is being released
 create or replace function {schema}.tenant_hold() returns trigger
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -59,25 +92,32 @@ declare
   shard bigint := nullif(tg_argv[1], '');
   recorded record;
 begin
+  -- Each branch returns if the row is none of the move's concern.
   if tg_table_name = 'schedule' then
     if not {schema}.tenant_moves(coalesce(new.tenant, old.tenant), tg_argv[0], shard) then
       return null;
     end if;
+
   elsif tg_name = 'tenant_seal' then
     -- After the switch a moving job must not change, because it may have been copied already.
     if tg_argv[2] = '' or not {schema}.tenant_job_moves(old, tg_argv[0], shard) then
       return null;
     end if;
+
   elsif tg_table_name = 'job' then
     if not {schema}.tenant_job_moves(new, tg_argv[0], shard) then
       return new;
+    -- During the release, the released jobs may retry and released events may fan out. Only newly
+    -- enqueued jobs are held, to wait their turn.
     elsif tg_argv[3]::boolean
         and coalesce(old.due_at < {schema}.tenant_horizon(), new.origin <> 'enqueue') then
       return new;
     elsif new.due_at < {schema}.tenant_horizon() then
       new.due_at := new.due_at + {schema}.tenant_delay();
     end if;
+
   else
+    -- The row is one of `owed`.
     select e.tenant, e.key into recorded from {schema}.event_at(new.seq, new.occurred_at) e;
     if {schema}.tenant_moves(recorded.tenant, tg_argv[0], shard) is not true then
       return new;
@@ -85,6 +125,7 @@ begin
     perform {schema}.tenant_hold_event(new.seq, new.occurred_at, recorded.tenant, recorded.key);
   end if;
 
+  -- After the switch, the source accepts nothing new.
   if tg_argv[2] <> '' and (tg_op = 'INSERT' or tg_name = 'tenant_seal') then
     raise serialization_failure
       using message = 'the tenant has moved to the database ' || tg_argv[2],
@@ -95,16 +136,21 @@ begin
 end
 $$;
 
--- Makes the triggers match the unfinished move, or drops them. This waits for all earlier writers,
--- but lets no new one wait behind it for long.
+-- Makes the triggers match the unfinished move, or drops them if there is none. `tenant_hold` fires
+-- for new work, and `tenant_seal` for changes of what may have been copied. A try waits for all
+-- earlier writers, but at most 100 ms, because new writers queue behind it.
 create or replace function {schema}.tenant_put_triggers() returns void
   language plpgsql set lock_timeout = '100ms' as $$
 declare
   m {schema}.tenant_move := {schema}.tenant_moving();
+
+  -- The end of each trigger's definition: the rest of its `when (`, and its function.
   action text := format('current_setting(''postrider.moving'', true) is distinct from ''on'')
       execute function %s.tenant_hold(%L, %L, %L, %L)',
-    {schema_literal}, m.tenant, concat(m.shard), case when m.switched_at is null then ''
-      else m.target end,
+    {schema_literal},
+    m.tenant,
+    concat(m.shard),
+    case when m.switched_at is null then '' else m.target end,
     m.is_releasing);
 begin
   -- This lock blocks no writer, and is awaited long enough for autovacuum to give way.
@@ -115,8 +161,8 @@ begin
   for try in 1..10 loop
     begin
       if m.id is null and try > 3 then
-        -- Disables the triggers instead, because a reader, such as a backup, prevents dropping
-        -- them.
+        -- Dropping the triggers has failed three times, so they are disabled instead. A reader,
+        -- such as a backup, prevents only the drop.
         alter table {schema}.owed disable trigger tenant_hold;
         alter table {schema}.job disable trigger tenant_hold, disable trigger tenant_seal;
         alter table {schema}.schedule disable trigger user;
@@ -147,10 +193,11 @@ begin
 end
 $$;
 
--- Starts a move, or takes it up again after an interrupted cancellation.
+-- Starts a move in this database, or takes it up again after an interrupted cancellation.
 create or replace function {schema}.tenant_begin(plan jsonb) returns jsonb language plpgsql as $$
 begin
   perform {schema}.check_text('tenant', plan ->> 'tenant', 255, null);
+
   insert into {schema}.tenant_move as m (id, tenant, tenant_hash, shard, source, target, is_target)
     select p.id, p.tenant, sha256(convert_to(p.tenant, 'UTF8')), p.shard, p.source, p.target,
       p.is_target
@@ -161,8 +208,3 @@ begin
   return null;
 end
 $$;
-
--- Obsolete signatures. Dropped here rather than in a migration, so that their callers are replaced
--- in the same transaction.
-drop function if exists {schema}.tenant_hold_event({schema}.event), {schema}.tenant_thaw(boolean),
-  {schema}.tenant_note_fanout(bigint, timestamptz, integer, bigint);

@@ -1,9 +1,11 @@
 -- In the target of a move: inserts the rows of `tenant_export.sql`.
 --
--- The target notes each row in `tenant_move_row` as it inserts it, so a copy can be repeated.
--- Copies stay held until the source has ended the originals, so no job can run in both databases.
+-- The target notes each row's old and new id in `tenant_move_row` as it inserts it, so an import
+-- can be repeated. Copies stay held until the source has ended the originals, so no job can run in
+-- both databases.
 
--- Returns the new id of a job. One that has left the history gets an unused id.
+-- Returns the new id of a job that another row refers to. A job that was not copied, because it has
+-- left the history, gets an unused id.
 create or replace function {schema}.tenant_job_id(old_id bigint) returns bigint
   language plpgsql as $$
 declare
@@ -17,72 +19,85 @@ begin
 end
 $$;
 
--- Imports a source. Its first copy replaces what a plan file made here, and a later copy replaces
--- only an older version. Its row in `tenant_move_row` says whether the move has created it.
+-- Imports a source of incoming webhooks. Its first copy replaces what a plan file made here, and a
+-- later copy replaces it only if it is newer.
 create or replace function {schema}.tenant_import_source(copy jsonb) returns void
   language plpgsql as $$
 declare
-  c {schema}.source := jsonb_populate_record(null::{schema}.source, copy);
+  copied {schema}.source := jsonb_populate_record(null::{schema}.source, copy);
   is_first boolean;
 begin
+  -- A source has no id, so its name's hash stands for the old one. The new id is 1 if this move
+  -- creates the source, and `tenant_cancel` must delete it again.
   insert into {schema}.tenant_move_row
-    values ('source', hashtextextended(c.name, 0),
-      (not exists (select from {schema}.source s where s.name = c.name))::integer)
+    values ('source', hashtextextended(copied.name, 0),
+      (not exists (select from {schema}.source s where s.name = copied.name))::integer)
     on conflict do nothing;
   is_first := found;
-  insert into {schema}.source as s select c.*
+
+  insert into {schema}.source as s select copied.*
     on conflict (name) do update
       set (settings, large_body_bytes_max, key_id, sealed, old_secret_expires_at, revision,
-        updated_at)
-        = (c.settings, c.large_body_bytes_max, c.key_id, c.sealed, c.old_secret_expires_at,
-          gen_random_uuid(), c.updated_at)
-      where s.tenant = c.tenant and (is_first or s.updated_at < c.updated_at);
+          updated_at)
+        = (copied.settings, copied.large_body_bytes_max, copied.key_id, copied.sealed,
+          copied.old_secret_expires_at, gen_random_uuid(), copied.updated_at)
+      where s.tenant = copied.tenant and (is_first or s.updated_at < copied.updated_at);
 end
 $$;
 
--- Imports an endpoint. An endpoint of a plan file is in every database, but its secrets, its state
--- and what the tenant has entered are not. So the copy replaces it. The caller binds the secrets to
--- their new ids.
+-- Imports an endpoint, and returns its new id. An endpoint of a plan file is in every database, but
+-- its secrets, its state and what the tenant has entered are not. So the copy replaces it.
+--
+-- Encrypted headers and secrets are bound to their ids. They are noted in `tenant_move_row`, and
+-- the caller encrypts them again for their new ids.
 create or replace function {schema}.tenant_import_endpoint(copy jsonb) returns bigint
   language plpgsql as $$
 declare
-  n {schema}.endpoint := jsonb_populate_record(null::{schema}.endpoint, copy);
-  s {schema}.endpoint_secret;
+  copied {schema}.endpoint := jsonb_populate_record(null::{schema}.endpoint, copy);
+  secret {schema}.endpoint_secret;
 begin
-  select p.id into n.id from {schema}.applied a join {schema}.endpoint p on p.id = a.endpoint_id
-    where jsonb_build_array(a.file, a.name) = copy -> 'planned' and p.tenant = n.tenant;
+  select planned.id into copied.id
+    from {schema}.applied a
+    join {schema}.endpoint planned on planned.id = a.endpoint_id
+    where jsonb_build_array(a.file, a.name) = copy -> 'planned' and planned.tenant = copied.tenant;
+
   if found then
+    -- Sets every column but the id, whichever columns the table has.
     execute format(
-      'update %1$s.endpoint p set (%2$s) = (select %2$s from (select ($1).*) c) where '
-      'p.id = ($1).id',
-      {schema_literal}, (select string_agg(quote_ident(k), ', ')
-        from jsonb_object_keys(to_jsonb(n) - 'id') k)) using n;
-    delete from {schema}.endpoint_glob g where g.endpoint_id = n.id;
-    delete from {schema}.endpoint_secret o where o.endpoint_id = n.id;
+        'update %1$s.endpoint p set (%2$s) = (select %2$s from (select ($1).*) c) where '
+        'p.id = ($1).id',
+        {schema_literal},
+        (select string_agg(quote_ident(k), ', ') from jsonb_object_keys(to_jsonb(copied) - 'id') k))
+      using copied;
+    delete from {schema}.endpoint_glob g where g.endpoint_id = copied.id;
+    delete from {schema}.endpoint_secret o where o.endpoint_id = copied.id;
   else
-    n.id := nextval('{schema_in_literal}.endpoint_id_seq');
-    insert into {schema}.endpoint select n.*;
+    copied.id := nextval('{schema_in_literal}.endpoint_id_seq');
+    insert into {schema}.endpoint select copied.*;
     insert into {schema}.applied (file, section, name, endpoint_id)
-      select copy #>> '{planned,0}', 'endpoints', copy #>> '{planned,1}', n.id
+      select copy #>> '{planned,0}', 'endpoints', copy #>> '{planned,1}', copied.id
       where copy -> 'planned' <> 'null'
       on conflict do nothing;
   end if;
 
-  insert into {schema}.endpoint_glob select distinct n.tenant, unnest(n.globs), n.id;
-  insert into {schema}.tenant_move_row values ('headers', (copy ->> 'id')::bigint, n.id);
-  for s in
+  insert into {schema}.endpoint_glob
+    select distinct copied.tenant, unnest(copied.globs), copied.id;
+  insert into {schema}.tenant_move_row values ('headers', (copy ->> 'id')::bigint, copied.id);
+
+  for secret in
     select * from jsonb_populate_recordset(null::{schema}.endpoint_secret, copy -> 'secrets')
   loop
     insert into {schema}.tenant_move_row
-      values ('secret', s.id, nextval('{schema_in_literal}.endpoint_secret_id_seq'))
-      returning new_id, n.id into s.id, s.endpoint_id;
-    insert into {schema}.endpoint_secret select s.*;
+      values ('secret', secret.id, nextval('{schema_in_literal}.endpoint_secret_id_seq'))
+      returning new_id, copied.id into secret.id, secret.endpoint_id;
+    insert into {schema}.endpoint_secret select secret.*;
   end loop;
 
-  return n.id;
+  return copied.id;
 end
 $$;
 
+-- Deletes one event with its fan-out, or with the row that holds it.
 create or replace function {schema}.tenant_delete_event(seq bigint, occurred_at timestamptz)
   returns void language sql as $$
   delete from {schema}.fanout_failure f where f.seq = tenant_delete_event.seq;
@@ -103,9 +118,13 @@ begin
   if found then
     return;
   end if;
+
+  -- The known key is that of the same event, from the tenant's earlier stay, or that of a held
+  -- repetition.
   select * into known from {schema}.record_key o where o.id = k.id for update;
-  if known.occurred_at = k.occurred_at or known.content_hash = k.content_hash
-      and exists (select from {schema}.tenant_held_events() f where f.seq = known.seq) then
+  if known.occurred_at = k.occurred_at
+      or known.content_hash = k.content_hash
+        and exists (select from {schema}.tenant_held_events() f where f.seq = known.seq) then
     perform {schema}.tenant_delete_event(known.seq, known.occurred_at)
       where known.occurred_at <> k.occurred_at;
     update {schema}.record_key o set seq = k.seq, occurred_at = k.occurred_at where o.id = k.id;
@@ -113,39 +132,44 @@ begin
 end
 $$;
 
--- Imports an event and holds it. An event that was fanned out is held too, so that retention keeps
--- it until its jobs arrive. Its fan-out lists the job 0 until then, and has the version 0, because
--- no routing here has decided it.
+-- Imports an event, holds it, and returns its new `seq`. An event that was fanned out is held too,
+-- so that retention keeps it until its jobs arrive. Its fan-out lists the job 0 until then, and has
+-- the routing version 0, because no routing here has decided it.
 create or replace function {schema}.tenant_import_event(copy jsonb) returns bigint
   language plpgsql as $$
 declare
-  e {schema}.event := jsonb_populate_record(null::{schema}.event, copy - 'data');
-  k {schema}.record_key;
+  copied {schema}.event := jsonb_populate_record(null::{schema}.event, copy - 'data');
+  copied_key {schema}.record_key;
 begin
-  -- A move before schema 63 left its events behind, and their tenant may now return.
-  perform {schema}.tenant_delete_event(o.seq, o.occurred_at) from {schema}.event o
-    where o.id = e.id and o.occurred_at = e.occurred_at;
+  -- A move by version 0.1.1 left its events behind, and their tenant may now return.
+  perform {schema}.tenant_delete_event(o.seq, o.occurred_at)
+    from {schema}.event o
+    where o.id = copied.id and o.occurred_at = copied.occurred_at;
 
-  e.data := (copy ->> 'data')::jsonb;
-  {draw_event_seq(variable => e.seq)};
-  insert into {schema}.event select e.*;
-  perform {schema}.tenant_hold_event(e.seq, e.occurred_at, e.tenant, e.key);
+  copied.data := (copy ->> 'data')::jsonb;
+  {draw_event_seq(variable => copied.seq)};
+  insert into {schema}.event select copied.*;
+  perform {schema}.tenant_hold_event(copied.seq, copied.occurred_at, copied.tenant, copied.key);
 
   if copy -> 'is_owed' = 'false' then
-    insert into {schema}.fanout (seq, occurred_at, fanned_out_at, routing_version, skipped,
-      subscription_ids, job_ids)
-    select e.seq, e.occurred_at, coalesce((copy #>> '{fanout,fanned_out_at}')::timestamptz, now()),
-      0, copy #> '{fanout,skipped}' is not distinct from 'true', coalesce(array_agg(s.id), '{}'),
+    insert into {schema}.fanout
+      (seq, occurred_at, fanned_out_at, routing_version, skipped, subscription_ids, job_ids)
+    select copied.seq,
+      copied.occurred_at,
+      coalesce((copy #>> '{fanout,fanned_out_at}')::timestamptz, now()),
+      0,
+      copy #> '{fanout,skipped}' is not distinct from 'true',
+      coalesce(array_agg(s.id), '{}'),
       coalesce(array_agg(0), '{}')
     from {schema}.subscription s
     where s.name = any({schema}.texts_of(copy #> '{fanout,names}')) and s.deleted_at is null;
   end if;
 
-  for k in
+  for copied_key in
     select * from jsonb_populate_recordset(null::{schema}.record_key, copy -> 'record_keys')
   loop
-    k.seq := e.seq;
-    perform {schema}.tenant_import_record_key(k);
+    copied_key.seq := copied.seq;
+    perform {schema}.tenant_import_record_key(copied_key);
   end loop;
 
   if copy -> 'inbox' <> '[]' then
@@ -154,27 +178,30 @@ begin
       on conflict do nothing;
   end if;
 
-  return e.seq;
+  return copied.seq;
 end
 $$;
 
--- Inserts a step of the job `j`. Its lease and the position of its search mean nothing here, so an
--- open wait searches from the start, and a condition is checked again.
+-- Inserts the step `w` of the imported job `j`. Its lease and the position of its search mean
+-- nothing here, so an open wait searches from the start, and a condition is checked again.
 create or replace function {schema}.tenant_import_step(j {schema}.job, w {schema}.job_step)
   returns void language plpgsql as $$
 declare
-  heard jsonb := {schema}.copied_event(w);
+  received_event jsonb := {schema}.copied_event(w);
 begin
   w.job_id := j.id;
   w.lease_token := null;
   w.listed_up_to := null;
   w.search_seq := null;
 
-  -- An event without a tenant does not move, but must not count again when the job returns to it.
+  -- An event without a tenant does not move. If the job returns to the database that has it, the
+  -- step gets its `seq` again, so that no later wait takes the same event.
   w.event_seq := {schema}.tenant_new_id('event', w.event_seq);
-  if w.event_seq is null and heard ->> 'tenant' = '' then
-    w.event_seq := (select e.seq from {schema}.event e
-      where e.id = (heard ->> 'id')::uuid and e.occurred_at = w.event_occurred_at limit 1);
+  if w.event_seq is null and received_event ->> 'tenant' = '' then
+    w.event_seq := (
+      select e.seq from {schema}.event e
+      where e.id = (received_event ->> 'id')::uuid and e.occurred_at = w.event_occurred_at
+      limit 1);
   end if;
 
   -- The copy has lost the JSON null that stands for a timeout.
@@ -183,6 +210,8 @@ begin
   end if;
 
   insert into {schema}.job_step select w.*;
+
+  -- Events of the types that an open wait needs must be listed in this database too.
   if j.state = 'pending' and w.finished_at is null and w.subject_hash is not null then
     perform {schema}.await_types(w, greatest(w.due_at, now()));
   end if;
@@ -193,8 +222,8 @@ $$;
 create or replace function {schema}.tenant_import_job_parts(j {schema}.job, copy jsonb) returns void
   language plpgsql as $$
 declare
-  a {schema}.job_attempt;
-  w {schema}.job_step;
+  copied_attempt {schema}.job_attempt;
+  copied_step {schema}.job_step;
 begin
   if j.origin = 'fanout' and j.key is null then
     update {schema}.fanout f
@@ -203,15 +232,17 @@ begin
         and j.subscription_id = any(f.subscription_ids);
   end if;
 
-  for a in
+  for copied_attempt in
     select * from jsonb_populate_recordset(null::{schema}.job_attempt, copy -> 'attempts')
   loop
-    a.job_id := j.id;
-    insert into {schema}.job_attempt select a.*;
+    copied_attempt.job_id := j.id;
+    insert into {schema}.job_attempt select copied_attempt.*;
   end loop;
 
-  for w in select * from jsonb_populate_recordset(null::{schema}.job_step, copy -> 'steps') loop
-    perform {schema}.tenant_import_step(j, w);
+  for copied_step in
+    select * from jsonb_populate_recordset(null::{schema}.job_step, copy -> 'steps')
+  loop
+    perform {schema}.tenant_import_step(j, copied_step);
   end loop;
 
   insert into {schema}.log_entry (job_id, at, number, attempt, bytes_so_far, dropped, level, data)
@@ -227,56 +258,65 @@ $$;
 create or replace function {schema}.tenant_import_job(copy jsonb) returns bigint
   language plpgsql as $$
 declare
-  j {schema}.job := jsonb_populate_record(null::{schema}.job,
+  copied {schema}.job := jsonb_populate_record(null::{schema}.job,
     copy - '{lane_id,place,key_hashes,key_lanes,arguments,behind_job_id}'::text[]);
-  h {schema}.job_history;
+  finished {schema}.job_history;
   is_webhook boolean := copy ->> 'name' = 'webhook.delivery';
 begin
-  select s.id into j.subscription_id from {schema}.subscription s
-  where s.name = copy ->> 'name' and s.deleted_at is null;
+  select s.id into copied.subscription_id from {schema}.subscription s
+    where s.name = copy ->> 'name' and s.deleted_at is null;
   if not found then
     perform {schema}.refuse('PR007', 'kind', format('%s is not declared', copy ->> 'name'),
       'Declare it, and repeat the move.');
   end if;
 
-  j.id := nextval('{schema_in_literal}.job_id_seq');
-  j.arguments := (copy ->> 'arguments')::jsonb;
-  j.event_seq := {schema}.tenant_new_id('event', j.event_seq);
+  copied.id := nextval('{schema_in_literal}.job_id_seq');
+  copied.arguments := (copy ->> 'arguments')::jsonb;
+  copied.event_seq := {schema}.tenant_new_id('event', copied.event_seq);
   if is_webhook then
-    j.key := {schema}.tenant_new_id('endpoint', j.key::bigint);
+    -- A delivery's key is the id of its endpoint.
+    copied.key := {schema}.tenant_new_id('endpoint', copied.key::bigint);
   end if;
 
-  if is_webhook and j.key is null then
+  if is_webhook and copied.key is null then
     return null;
-  elsif j.event_seq is null and j.event_occurred_at is not null then
-    if j.state = 'pending' then
+  elsif copied.event_seq is null and copied.event_occurred_at is not null then
+    if copied.state = 'pending' then
       return null;
     end if;
     -- The event has expired, so any unused number stands for it.
-    j.event_seq := nextval('{schema_in_literal}.event_seq');
+    copied.event_seq := nextval('{schema_in_literal}.event_seq');
   end if;
 
-  if j.state = 'pending' then
-    insert into {schema}.job select j.*;
+  if copied.state = 'pending' then
+    insert into {schema}.job select copied.*;
   else
-    h := jsonb_populate_record(null::{schema}.job_history, copy - '{arguments,output}'::text[]);
-    select j.id, j.subscription_id, j.event_seq, j.key, j.arguments, (copy ->> 'output')::jsonb
-      into h.id, h.subscription_id, h.event_seq, h.key, h.arguments, h.output;
-    insert into {schema}.job_history select h.*;
+    finished :=
+      jsonb_populate_record(null::{schema}.job_history, copy - '{arguments,output}'::text[]);
+    select copied.id, copied.subscription_id, copied.event_seq, copied.key, copied.arguments,
+        (copy ->> 'output')::jsonb
+      into finished.id, finished.subscription_id, finished.event_seq, finished.key,
+        finished.arguments, finished.output;
+    insert into {schema}.job_history select finished.*;
   end if;
 
-  perform {schema}.tenant_import_job_parts(j, copy);
+  perform {schema}.tenant_import_job_parts(copied, copy);
 
-  -- Translates how far the job has fanned out to endpoints. The endpoints of a plan file keep their
-  -- ids, so the order may change. In doubt, an endpoint gets a second webhook rather than none.
+  -- Translates how far the job has fanned out to endpoints: to just before the lowest new id of
+  -- those that it has not reached. The endpoints of a plan file keep their ids, so the order may
+  -- change. In doubt, an endpoint gets a second webhook rather than none.
   if copy -> 'after_endpoint' <> 'null' then
     insert into {schema}.endpoint_fanout
-      select j.id, coalesce(min(r.new_id)
-        filter (where r.old_id > (copy ->> 'after_endpoint')::bigint) - 1, max(r.new_id))
-      from {schema}.tenant_move_row r where r.kind = 'endpoint' having count(*) > 0;
+      select copied.id,
+        coalesce(
+          min(r.new_id) filter (where r.old_id > (copy ->> 'after_endpoint')::bigint) - 1,
+          max(r.new_id))
+      from {schema}.tenant_move_row r
+      where r.kind = 'endpoint'
+      having count(*) > 0;
   end if;
 
-  return j.id;
+  return copied.id;
 end
 $$;
 
@@ -284,68 +324,77 @@ $$;
 create or replace function {schema}.tenant_import_member(copy jsonb, group_id bigint) returns void
   language plpgsql as $$
 declare
-  b {schema}.group_member := jsonb_populate_record(null::{schema}.group_member, copy - 'output');
+  copied {schema}.group_member :=
+    jsonb_populate_record(null::{schema}.group_member, copy - 'output');
 begin
-  b.group_id := group_id;
-  b.job_id := {schema}.tenant_job_id(b.job_id);
-  b.output := (copy ->> 'output')::jsonb;
-  insert into {schema}.group_member select b.* where tenant_import_member.group_id is not null
+  copied.group_id := group_id;
+  copied.job_id := {schema}.tenant_job_id(copied.job_id);
+  copied.output := (copy ->> 'output')::jsonb;
+
+  insert into {schema}.group_member
+    select copied.* where tenant_import_member.group_id is not null
     on conflict do nothing;
   perform {schema}.tenant_resume_cancelling(group_id);
 end
 $$;
 
--- Has engines go through a cancelled group again. The source may not have reached all its members,
--- and the other database's part of a merged group has not been cancelled at all.
+-- Wakes a cancelled group, so that engines cancel its members again from the first. The source may
+-- not have reached them all, and the other database's part of a merged group has not been cancelled
+-- at all.
 create or replace function {schema}.tenant_resume_cancelling(group_id bigint) returns void
   language plpgsql as $$
 declare
-  g {schema}.job_group;
+  cancelled {schema}.job_group;
 begin
-  select * into g from {schema}.job_group o
+  select * into cancelled from {schema}.job_group o
     where o.id = group_id and o.cancelled_at is not null and o.finished_at is null
     for no key update;
-  if found and g.cancel_from is distinct from 0 then
-    update {schema}.job_group u set cancel_from = 0 where u.id = g.id;
-    insert into {schema}.group_call (group_id) values (g.id);
+  if found and cancelled.cancel_from is distinct from 0 then
+    update {schema}.job_group u set cancel_from = 0 where u.id = cancelled.id;
+    insert into {schema}.group_call (group_id) values (cancelled.id);
   end if;
 end
 $$;
 
--- Imports a group. It is merged with an unfinished group of the same name, because the application
--- may have added to the group here meanwhile, or closed it.
+-- Imports a group without its members, and returns its new id. It is merged with an unfinished
+-- group of the same name, because the application may have added to the group here meanwhile, or
+-- closed it.
 create or replace function {schema}.tenant_import_group(copy jsonb) returns bigint
   language plpgsql as $$
 declare
-  g {schema}.job_group := jsonb_populate_record(null::{schema}.job_group, copy);
+  copied {schema}.job_group := jsonb_populate_record(null::{schema}.job_group, copy);
 begin
-  -- A move before schema 63 left its finished groups behind, and a repeated `close_group` creates
-  -- an empty one.
+  -- Two groups of that name give way to the copy: a finished one, which a move by version 0.1.1
+  -- left behind, and an empty one, which a repeated `close_group` has created for a finished group.
   with left_behind as (
     delete from {schema}.job_group o
-      where o.tenant = g.tenant and o.name = g.name and (o.finished_at is not null
-      or g.finished_at is not null and not exists (
-        select from {schema}.group_member b where b.group_id = o.id))
-    returning o.id)
+    where o.tenant = copied.tenant and o.name = copied.name
+      and (o.finished_at is not null
+        or copied.finished_at is not null
+          and not exists (select from {schema}.group_member b where b.group_id = o.id))
+    returning o.id
+  )
+
   delete from {schema}.group_member b where b.group_id = (select l.id from left_behind l);
 
   insert into {schema}.job_group as u (created_at, closed_at, finished_at, tenant, name,
-    type, counts, cancelled_at, is_detached, owner_hashes)
-    values (g.created_at, g.closed_at, g.finished_at, g.tenant, g.name, g.type, g.counts,
-      g.cancelled_at, g.is_detached, g.owner_hashes)
+      type, counts, cancelled_at, is_detached, owner_hashes)
+    values (copied.created_at, copied.closed_at, copied.finished_at, copied.tenant, copied.name,
+      copied.type, copied.counts, copied.cancelled_at, copied.is_detached, copied.owner_hashes)
     on conflict (tenant, name) do update
-      set closed_at = coalesce(u.closed_at, g.closed_at), type = coalesce(u.type, g.type),
-      cancelled_at = coalesce(u.cancelled_at, g.cancelled_at),
-      finished_at = null, counts = null, awaited_job_id = null
-    returning u.id into g.id;
+      set closed_at = coalesce(u.closed_at, copied.closed_at),
+        type = coalesce(u.type, copied.type),
+        cancelled_at = coalesce(u.cancelled_at, copied.cancelled_at),
+        finished_at = null, counts = null, awaited_job_id = null
+    returning u.id into copied.id;
 
-  perform {schema}.tenant_resume_cancelling(g.id);
-  perform {schema}.tenant_import_member(b, g.id) from jsonb_array_elements(copy -> 'members') b;
-  return g.id;
+  perform {schema}.tenant_resume_cancelling(copied.id);
+  return copied.id;
 end
 $$;
 
--- Copies the hold, the limits and the spent rate of a key or tenant.
+-- Imports the lane of a key or tenant: whether it is held, its limits, and how much of its rate is
+-- spent. Returns its new id, or null if it has no lane here.
 create or replace function {schema}.tenant_import_lane(copy jsonb) returns bigint
   language plpgsql as $$
 declare
@@ -379,43 +428,48 @@ create or replace function {schema}.tenant_import_row(kind text, copy jsonb) ret
   language plpgsql as $$
 begin
   case kind
-  when 'event' then return {schema}.tenant_import_event(copy);
-  when 'job' then return {schema}.tenant_import_job(copy);
-  when 'endpoint' then return {schema}.tenant_import_endpoint(copy);
-  when 'group' then return {schema}.tenant_import_group(copy);
-  when 'lane' then return {schema}.tenant_import_lane(copy);
-  when 'source' then perform {schema}.tenant_import_source(copy);
-  when 'unique_key' then perform {schema}.tenant_import_unique_key(copy);
-  when 'schedule' then perform {schema}.tenant_import_schedule(copy);
-  when 'former_endpoint' then
-    insert into {schema}.former_endpoint (tenant, hash)
-      values (copy ->> 'tenant', (copy ->> 'hash')::bytea) on conflict do nothing;
-  when 'backlog_limit' then
-    perform {schema}.limit_backlog('tenant', copy ->> 'name', (copy ->> 'backlog_max')::integer);
-  when 'group_member' then
-    perform {schema}.tenant_import_member(copy,
-      {schema}.tenant_new_id('group', (copy ->> 'group_id')::bigint));
+    -- Other rows refer to these by their ids.
+    when 'event' then return {schema}.tenant_import_event(copy);
+    when 'job' then return {schema}.tenant_import_job(copy);
+    when 'endpoint' then return {schema}.tenant_import_endpoint(copy);
+    when 'group' then return {schema}.tenant_import_group(copy);
+    when 'lane' then return {schema}.tenant_import_lane(copy);
+
+    when 'source' then perform {schema}.tenant_import_source(copy);
+    when 'unique_key' then perform {schema}.tenant_import_unique_key(copy);
+    when 'schedule' then perform {schema}.tenant_import_schedule(copy);
+    when 'former_endpoint' then
+      insert into {schema}.former_endpoint (tenant, hash)
+        values (copy ->> 'tenant', (copy ->> 'hash')::bytea) on conflict do nothing;
+    when 'backlog_limit' then
+      perform {schema}.limit_backlog('tenant', copy ->> 'name', (copy ->> 'backlog_max')::integer);
+    when 'group_member' then
+      perform {schema}.tenant_import_member(copy,
+        {schema}.tenant_new_id('group', (copy ->> 'group_id')::bigint));
   end case;
 
   return null;
 end
 $$;
 
--- Deletes what the tenant has deleted in the source, but this database still has from an earlier
--- stay or an earlier copy: sources when their export arrives, and the endpoints of plan files after
--- the last export.
+-- Deletes what the tenant has deleted in the move's source, but this database still has from an
+-- earlier stay or an earlier copy. Webhook sources are checked when their export arrives, and the
+-- endpoints of plan files after the last export.
 create or replace function {schema}.tenant_delete_stale(export jsonb) returns void
   language plpgsql as $$
 declare
   m {schema}.tenant_move := {schema}.tenant_moving();
-  left_at timestamptz := (select max(o.finished_at) from {schema}.tenant_move o
-    where o.tenant_hash = m.tenant_hash);
+
+  -- When the tenant last left this database.
+  left_at timestamptz := (
+    select max(o.finished_at) from {schema}.tenant_move o where o.tenant_hash = m.tenant_hash);
 begin
   delete from {schema}.source s
     where export ->> 'kind' = 'source' and {schema}.tenant_moves(s.tenant, m.tenant, m.shard)
       and s.name not in (select p #>> '{1,name}' from jsonb_array_elements(export -> 'rows') p)
       and (s.updated_at < left_at
         or {schema}.tenant_new_id('source', hashtextextended(s.name, 0)) is not null);
+
   delete from {schema}.endpoint n using {schema}.applied a
     where export #>> '{next,pass}' = 'copied' and a.endpoint_id = n.id and n.created_at < left_at
       and {schema}.tenant_moves(n.tenant, m.tenant, m.shard)
@@ -424,8 +478,7 @@ end
 $$;
 
 -- Inserts those rows of an export that this database lacks, and notes where the copy continues.
--- Returns the old and new id of each. An unfinished job's note has its place in the source, for its
--- release.
+-- Returns the old and new id of each row.
 create or replace function {schema}.tenant_import(export jsonb) returns jsonb language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
@@ -435,15 +488,21 @@ declare
   ids jsonb[] := '{}';
 begin
   perform set_config('postrider.moving', 'on', true);
-  for pair in select (p ->> 0)::bigint as old_id, p -> 1 as copy
-      from jsonb_array_elements(export -> 'rows') p loop
+
+  for pair in
+    select (p ->> 0)::bigint as old_id, p -> 1 as copy
+    from jsonb_array_elements(export -> 'rows') p
+  loop
     id := {schema}.tenant_new_id(kind, pair.old_id);
+
     if id is null and pair.copy <> 'null' then
       id := {schema}.tenant_import_row(kind, pair.copy);
+
+      -- The note of an unfinished job has its place in the source's order, in which it is released.
       insert into {schema}.tenant_move_row
-        select kind, pair.old_id, id, case when pair.copy ->> 'state' = 'pending'
-          then coalesce(pair.copy ->> 'event_seq', pair.copy ->> 'place',
-            pair.copy ->> 'id')::bigint end
+        select kind, pair.old_id, id,
+          case when pair.copy ->> 'state' = 'pending' then coalesce(
+            pair.copy ->> 'event_seq', pair.copy ->> 'place', pair.copy ->> 'id')::bigint end
         where id is not null;
     end if;
     ids := array_append(ids, jsonb_build_array(pair.old_id, id));
@@ -457,7 +516,8 @@ begin
 end
 $$;
 
--- Returns the old and new ids of the next copied jobs above the old id `after`.
+-- Returns the old and new ids of the next copied jobs above the old id `after`, for the source's
+-- `tenant_end_jobs`.
 create or replace function {schema}.tenant_copied_jobs(request jsonb) returns jsonb
   language sql set enable_seqscan = off set jit = off as $$
   select to_jsonb(array(

@@ -2,8 +2,8 @@
 --
 -- Nothing of the tenant stays that could run again, or that an erasure would have to find twice.
 
--- Ends the unfinished jobs among the pairs of old and new id in `jobs`. Each keeps only where it
--- has gone.
+-- Ends the held jobs that have moved. `plan` has their pairs of old and new id in `jobs`. A job
+-- loses its data, and its error says where it has gone.
 create or replace function {schema}.tenant_end_jobs(plan jsonb) returns jsonb language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
@@ -15,6 +15,7 @@ begin
   end if;
 
   perform set_config('postrider.moving', 'on', true);
+
   with emptied as (
     update {schema}.job j
     set last_error = format('moved to %s:%s', m.target, p ->> 1), headers = null,
@@ -22,7 +23,9 @@ begin
       key = case when j.event_seq is not null then j.key end
     from jsonb_array_elements(plan -> 'jobs') p
     where j.id = (p ->> 0)::bigint and p ->> 1 is not null and j.due_at > {schema}.tenant_horizon()
-    returning j.id)
+    returning j.id
+  )
+
   select array_agg(e.id) into ids from emptied e;
 
   perform {schema}.cancel_or_stop(id, 'moved', null, now()) from unnest(ids) id;
@@ -31,6 +34,7 @@ begin
 end
 $$;
 
+-- Deletes the steps and attempts of jobs, and their progress among endpoints.
 create or replace function {schema}.tenant_delete_job_parts(ids bigint[]) returns void
   language sql as $$
   delete from {schema}.endpoint_fanout x where x.job_id = any(ids);
@@ -47,11 +51,12 @@ declare
 begin
   select * into last, ids from {schema}.tenant_window(m, 'endpoint');
   delete from {schema}.endpoint n
-    where n.id = any(ids) and not exists (
-      select from {schema}.applied a where a.endpoint_id = n.id);
+    where n.id = any(ids)
+      and not exists (select from {schema}.applied a where a.endpoint_id = n.id);
 end
 $$;
 
+-- Deletes the hashes of the tenant's former endpoints.
 create or replace function {schema}.tenant_pass_delete_former_endpoints(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -63,6 +68,7 @@ begin
 end
 $$;
 
+-- Deletes the tenant's schedules.
 create or replace function {schema}.tenant_pass_delete_schedules(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -74,6 +80,8 @@ begin
 end
 $$;
 
+-- Deletes the members of the tenant's groups. Only their groups show whose they are, so this pass
+-- comes before `delete_groups`.
 create or replace function {schema}.tenant_pass_delete_members(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -86,6 +94,7 @@ begin
 end
 $$;
 
+-- Deletes the tenant's groups.
 create or replace function {schema}.tenant_pass_delete_groups(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -97,6 +106,7 @@ begin
 end
 $$;
 
+-- Deletes the unique keys of the tenant's jobs.
 create or replace function {schema}.tenant_pass_delete_unique_keys(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -109,6 +119,7 @@ end
 $$;
 
 -- Clears the errors of other tenants that may quote this one, since a later erasure could not tell.
+-- It runs that step of an erasure, for all events of the tenant.
 create or replace function {schema}.tenant_pass_clear_neighbours(
   m {schema}.tenant_move, out last text, out waits_for text)
   language sql as $$
@@ -127,12 +138,13 @@ declare
 begin
   select * into last, ids from {schema}.tenant_window(m, 'job');
   perform {schema}.cancel_or_stop(
-    j.id, 'deleted', 'its tenant has moved, and its recipient is deleted', now())
+      j.id, 'deleted', 'its tenant has moved, and its recipient is deleted', now())
     from {schema}.job j
     where j.id = any(ids) and j.event_seq is not null and {can_move(row => j)};
 end
 $$;
 
+-- Deletes the tenant's finished jobs that were copied.
 create or replace function {schema}.tenant_pass_delete_history(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -140,9 +152,13 @@ declare
   ids bigint[];
 begin
   select * into last, ids from {schema}.tenant_window(m, 'job_history');
+
   with gone as (
-    delete from {schema}.job_history h where h.id = any(ids) and {schema}.tenant_history_moves(h)
-      returning h.id)
+    delete from {schema}.job_history h
+    where h.id = any(ids) and {schema}.tenant_history_moves(h)
+    returning h.id
+  )
+
   select array_agg(g.id) into ids from gone g;
   perform {schema}.tenant_delete_job_parts(ids);
 end
@@ -163,13 +179,17 @@ begin
     return;
   end if;
 
-  times := array(select distinct e.occurred_at from {schema}.event e
+  -- Only the range can use an index: `is true` keeps the list from becoming a join, which would
+  -- probe every partition for each event.
+  times := array(
+    select distinct e.occurred_at from {schema}.event e
     where e.seq between seqs[1] and seqs[cardinality(seqs)]
       and (e.seq in (select unnest(seqs))) is true);
   perform {schema}.stop_copies(array(select distinct t::date from unnest(times) t));
 
   delete from {schema}.record_key k
     where k.occurred_at = any(times) and (k.seq in (select unnest(seqs))) is true;
+
   for target in
     select unnest('{fanout_failure,fanout,event}'::text[])
     union all
@@ -197,11 +217,12 @@ begin
       held = null, held_reason = null, held_until = null, held_at = null, held_job_id = null,
       running_max = null, rate_jobs = null, rate_per_ms = null
     where l.id = any(ids)
-      and (select s.lane_by from {schema}.subscription s
-        where s.id = l.subscription_id) <> 'subscription';
+      and (select s.lane_by from {schema}.subscription s where s.id = l.subscription_id)
+        <> 'subscription';
 end
 $$;
 
+-- Deletes the tenant's backlog limits.
 create or replace function {schema}.tenant_pass_delete_limits(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -211,26 +232,13 @@ begin
 end
 $$;
 
--- Removes all that was copied, and ends the move.
+-- Removes all that was copied, and ends the move in this database.
 create or replace function {schema}.tenant_leave(plan jsonb) returns jsonb language plpgsql as $$
-declare
-  m {schema}.tenant_move := {schema}.tenant_moving();
-  passes text[] := '{delete_endpoints,delete_members,delete_groups,
-    clear_neighbours,cancel_deliveries,delete_history,delete_events,reset_lanes,finish}';
 begin
   perform set_config('postrider.moving', 'on', true);
-  if plan ? 'in_steps' then
-    return {schema}.tenant_advance(plan,
-      '{delete_unique_keys,delete_limits,delete_former_endpoints,delete_schedules}'::text[]
-        || passes);
-  end if;
-
-  -- Programs before schema 63 pass the `jobs` to end here. They copy no unique keys, limits or
-  -- sources, so those stay in use.
-  perform {schema}.tenant_end_jobs(plan);
-  perform {schema}.tenant_advance(plan, passes);
-  update {schema}.source s set updated_at = clock_timestamp()
-    where {schema}.tenant_moves(s.tenant, m.tenant, m.shard);
-  return null;
+  return {schema}.tenant_advance(plan, array[
+    'delete_unique_keys', 'delete_limits', 'delete_former_endpoints', 'delete_schedules',
+    'delete_endpoints', 'delete_members', 'delete_groups', 'clear_neighbours', 'cancel_deliveries',
+    'delete_history', 'delete_events', 'reset_lanes', 'finish']);
 end
 $$;

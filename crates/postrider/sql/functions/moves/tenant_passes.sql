@@ -1,13 +1,14 @@
--- Runs the steps of a move in short transactions, and holds the work from before its triggers.
+-- Runs the steps of a move in short transactions, and has the two steps that come before the copy:
+-- `tenant_freeze` and `tenant_switch`.
 --
--- A step is a list of passes, and a pass is a function `tenant_pass_NAME` that reads the next rows
+-- A step is a list of *passes*. A pass is a function `tenant_pass_NAME` that reads the next rows
 -- after the move's `after_key`. It returns the `last` key that it read, which is null at its end,
--- or what it `waits_for` if the same rows must be read again. The move's row keeps the progress, so
--- any command can continue.
+-- or what it `waits_for` if the same rows must be read again. A pass that needs no key returns ''
+-- to be called again. The move's row keeps the progress, so any command can continue.
 
--- Continues a step. Returns null at its end, and otherwise what it waits for. If the plan is
--- `in_steps`, it returns 'more rows' after each part. Programs before schema 63 expect all of it in
--- one call.
+-- Continues a step. Returns null at its end, and otherwise what it waits for. If the plan has the
+-- member `in_steps`, it calls a pass only once, and returns 'more rows' unless that was the end.
+-- Without it, as when an operator calls `tenant_cancel` by hand, it does the whole step.
 create or replace function {schema}.tenant_advance(plan jsonb, passes text[]) returns jsonb
   language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
@@ -23,6 +24,7 @@ begin
     if not found then
       return null;
     elsif (m.pass = any(passes)) is not true then
+      -- The stored pass belongs to an earlier step.
       m.pass := passes[1];
       m.after_key := null;
     end if;
@@ -47,15 +49,20 @@ begin
 end
 $$;
 
--- Returns the moving tenant's ids among the next rows of the table `source`, in order.
+-- Reads the next rows of the table `source`, and returns the ids of the moving tenant's, in order.
+-- `last` is the last id read, or null at the table's end.
 create or replace function {schema}.tenant_window(
   m {schema}.tenant_move, source text, out last text, out ids bigint[])
   language plpgsql as $$
 begin
-  execute format('with scanned as materialized (
+  -- `tenant_moves` may be costly, so it is called once for each tenant. The first bound is the
+  -- smallest bigint, because the ids of lanes can be negative.
+  execute format(
+      'with scanned as materialized (
         select t.%3$I as id, t.tenant from %1$s.%2$I t where t.%3$I > $1 order by 1 limit $2
       ), moving as materialized (
-        select d.tenant from (select distinct tenant from scanned offset 0) d where %1$s.tenant_moves(d.tenant, $3, $4))
+        select d.tenant from (select distinct tenant from scanned offset 0) d
+        where %1$s.tenant_moves(d.tenant, $3, $4))
       select (select max(id) from scanned having count(*) = $2),
         array(select id from scanned where tenant = any(array(table moving)) order by id)',
       {schema_literal}, source, case source when 'event' then 'seq' else 'id' end)
@@ -71,31 +78,40 @@ create or replace function {schema}.tenant_pass_hold_events(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
+  -- This call reads from `lowest` up to `below`. The first starts at the largest bigint, and the
+  -- last has no `lowest`.
   below bigint := coalesce(m.after_key::bigint, 9223372036854775807);
   lowest bigint := (
-    select w.seq from (
+    select waiting.seq
+    from (
       (select o.seq from {schema}.owed o where o.seq < below
         order by 1 desc limit {schema}.tenant_rows_max())
       union all
       (select f.seq from {schema}.fanout_failure f where f.seq < below
-        order by 1 desc limit {schema}.tenant_rows_max())) w
+        order by 1 desc limit {schema}.tenant_rows_max())
+    ) waiting
     order by 1 desc offset {schema}.tenant_rows_max() - 1 limit 1);
 begin
-  perform {schema}.tenant_hold_event(x.seq, x.occurred_at, x.tenant, x.key) from (
+  perform {schema}.tenant_hold_event(locked.seq, locked.occurred_at, locked.tenant, locked.key)
+  from (
     select o.seq, o.occurred_at, e.tenant, e.key
     from {schema}.owed o, {schema}.event_at(o.seq, o.occurred_at) e
     where o.seq >= coalesce(lowest, 0) and o.seq < below
       and {schema}.tenant_moves(e.tenant, m.tenant, m.shard)
-    order by o.seq for update of o) x;
-  -- This statement also sees the events that a relay has set aside meanwhile.
+    order by o.seq for update of o
+  ) locked;
+
+  -- Holds the failing and poisoned events, also those that a relay has set aside meanwhile.
   update {schema}.fanout_failure f
     set retry_at = 'infinity', is_behind = false, poisoned_at = null, attempts = 0, type = ''
     where f.seq >= coalesce(lowest, 0) and f.seq < below and f.type is distinct from ''
       and {schema}.tenant_moves(f.tenant, m.tenant, m.shard);
+
   last := lowest;
 end
 $$;
 
+-- Takes the tenant's unfinished jobs out of their batches, so that each can be held.
 create or replace function {schema}.tenant_pass_split_batches(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -112,17 +128,22 @@ $$;
 create or replace function {schema}.tenant_unheld_jobs(ids bigint[]) returns setof {schema}.job
   language sql stable as $$
   select * from {schema}.job j
-  where j.id = any(ids) and j.due_at < (select {schema}.tenant_horizon()) and {can_move(row => j)}
-    and (j.subscription_id in (select s.id from {schema}.subscription s
+  where j.id = any(ids)
+    and j.due_at < (select {schema}.tenant_horizon())
+    and {can_move(row => j)}
+    and (j.subscription_id in (
+      select s.id from {schema}.subscription s
       where {schema}.tenant_subscription_moves(s.id))) is true
 $$;
 
+-- Holds the pending ones among these jobs of the tenant.
 create or replace function {schema}.tenant_hold_jobs(ids bigint[]) returns void language sql as $$
   update {schema}.job j set due_at = j.due_at + {schema}.tenant_delay()
   where j.id = any(array(select u.id from {schema}.tenant_unheld_jobs(ids) u))
     and j.state = 'pending' and j.due_at < (select {schema}.tenant_horizon())
 $$;
 
+-- Holds the tenant's pending jobs.
 create or replace function {schema}.tenant_pass_hold_jobs(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -134,6 +155,7 @@ begin
 end
 $$;
 
+-- Waits until none of the tenant's jobs runs, and holds those that have become pending again.
 create or replace function {schema}.tenant_pass_await_jobs(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -148,7 +170,7 @@ begin
 end
 $$;
 
--- Takes held jobs out of the lanes in which they would block other tenants.
+-- Takes held jobs out of the lanes in which they would block other tenants, and wakes those lanes.
 create or replace function {schema}.tenant_pass_clear_lanes(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -156,14 +178,19 @@ declare
   ids bigint[];
 begin
   select * into last, ids from {schema}.tenant_window(m, 'job');
+
   with blocking as materialized (
-    select j.id, j.subscription_id, j.lane_id from {schema}.job j
+    select j.id, j.subscription_id, j.lane_id
+    from {schema}.job j
     where j.id = any(ids) and j.due_at > {schema}.tenant_horizon() and j.lane_id is not null
       and {schema}.shares_lanes(j.subscription_id)
-  ), freed as (
+  ),
+
+  freed as (
     update {schema}.job j set lane_id = null, place = null
-      where j.id = any(array(select b.id from blocking b))
+    where j.id = any(array(select b.id from blocking b))
   )
+
   {call_lanes(jobs => blocking, due_at => now())};
 end
 $$;
@@ -177,22 +204,17 @@ $$;
 
 -- In the source: holds the work from before the triggers, and waits for the running jobs.
 create or replace function {schema}.tenant_freeze(plan jsonb) returns jsonb language plpgsql as $$
-declare
-  m {schema}.tenant_move := {schema}.tenant_moving();
 begin
   perform set_config('postrider.moving', 'on', true);
-  -- Each stage is held before the next, so that no work slips between them.
-  return coalesce(
-    {schema}.tenant_advance(plan,
-      '{hold_events,split_batches,hold_jobs,await_jobs,clear_lanes,await_obstacles}'),
-    -- Programs before schema 63 copy no lanes.
-    (select to_jsonb(format('the release of the %s key %s', l.held, to_json(l.key)))
-      from {schema}.lane l
-      where not plan ? 'in_steps' and l.held in ('parked', 'paused')
-        and {schema}.tenant_moves(l.tenant, m.tenant, m.shard) limit 1));
+
+  -- Events are held before jobs, and pending jobs before the running ones are awaited, so that no
+  -- work slips through by moving on.
+  return {schema}.tenant_advance(plan,
+    '{hold_events,split_batches,hold_jobs,await_jobs,clear_lanes,await_obstacles}');
 end
 $$;
 
+-- Notes the switch, and changes the triggers so that they refuse the tenant's new work.
 create or replace function {schema}.tenant_pass_refuse_work(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -202,6 +224,7 @@ begin
 end
 $$;
 
+-- Takes the tenant's completed jobs out of their batches, so that each can be copied.
 create or replace function {schema}.tenant_pass_split_history(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$

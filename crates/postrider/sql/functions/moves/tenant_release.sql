@@ -1,48 +1,68 @@
 -- Releases the work that a move holds: in the target at its end, and in the source if it is
 -- cancelled. `tenant_passes.sql` explains the passes.
 --
--- Jobs go before events, whose new jobs must come after them. Copies go before the work that began
--- here, which is newer but may have lower numbers, so all of it is numbered anew.
+-- Jobs are released before events, whose new jobs must come after them. Copies are released before
+-- the work that began here. That work is newer but may have lower numbers, so all of it is numbered
+-- anew. In the names of functions, to *thaw* is to release.
 
--- Frees those of the jobs that are held, and places them in this order.
+-- Releases the held jobs among `ids`, and gives them their places in this order.
 create or replace function {schema}.tenant_thaw_jobs(m {schema}.tenant_move, ids bigint[])
   returns void language plpgsql as $$
 begin
   with held as materialized (
-    select h.id, coalesce(h.lane_id, {schema}.lane_of(h.subscription_id, h.lane_by, h.tenant,
-        coalesce(h.key, (
-          select e.key from {schema}.event_at(h.event_seq, h.event_occurred_at) e)))) as lane_id,
+    select h.id,
+      -- A copy has no lane yet, and `tenant_pass_clear_lanes` has taken others out of theirs.
+      coalesce(h.lane_id, {schema}.lane_of(h.subscription_id, h.lane_by, h.tenant,
+        coalesce(h.key, (select e.key from {schema}.event_at(h.event_seq, h.event_occurred_at) e))))
+        as lane_id,
+
+      -- Only a job with an order has a place. It keeps that in the source, and also if an operator
+      -- has retried it, so that it stays at the front.
       case when h.lane_on_failure is not null then coalesce(
-        -- A job that an operator has retried stays at the front.
         case when not m.is_target or h.attempts_before is not null then h.place end,
-        h.event_seq, nextval('{schema_in_literal}.job_id_seq')) end as place
+        h.event_seq,
+        nextval('{schema_in_literal}.job_id_seq')) end as place
     from (
-      select j.*, s.lane_by, s.lane_on_failure from unnest(ids) with ordinality w(id, nth)
-      join {schema}.job j on j.id = w.id join {schema}.subscription s on s.id = j.subscription_id
-      where j.due_at > {schema}.tenant_horizon() order by w.nth) h
-  ), freed as (
+      select j.*, s.lane_by, s.lane_on_failure
+      from unnest(ids) with ordinality w(id, nth)
+      join {schema}.job j on j.id = w.id
+      join {schema}.subscription s on s.id = j.subscription_id
+      where j.due_at > {schema}.tenant_horizon()
+      order by w.nth
+    ) h
+  ),
+
+  freed as (
     update {schema}.job j
-      set due_at = greatest(j.due_at - {schema}.tenant_delay(), now()), lane_id = h.lane_id,
-        place = h.place
-    from held h where j.id = h.id returning j.id, j.subscription_id, j.lane_id
-  ), called as (
+    set due_at = greatest(j.due_at - {schema}.tenant_delay(), now()),
+      lane_id = h.lane_id,
+      place = h.place
+    from held h
+    where j.id = h.id
+    returning j.id, j.subscription_id, j.lane_id
+  ),
+
+  -- An open wait may have missed its event while the job was held.
+  woken_waits as (
     insert into {schema}.wait_call (subject_hash, first_job_id, last_job_id)
-    select s.subject_hash, f.id, f.id from freed f join {schema}.job_step s on s.job_id = f.id
+    select s.subject_hash, f.id, f.id
+    from freed f
+    join {schema}.job_step s on s.job_id = f.id
     where s.finished_at is null and s.subject_hash is not null
   )
-  -- Calls each lane at once, because a job that is due later may have stood in front of due ones.
+
+  -- Wakes each lane at once, because a job that is due later may have stood in front of due ones.
   {call_lanes(jobs => freed, due_at => now())};
 end
 $$;
 
--- Frees those of the events that are held, in this order. One that awaits fan-out gets a new `seq`,
--- because relays have passed its old one. It is listed for waits at once, so that none times out in
--- front of it.
+-- Releases the held events among `seqs`, in this order. One that awaits fan-out gets a new `seq`,
+-- because relays have passed its old one.
 create or replace function {schema}.tenant_thaw_events(seqs bigint[]) returns void
   language plpgsql as $$
 declare
-  days date[] := array(select distinct f.occurred_at::date from {schema}.fanout_failure f
-    where f.seq = any(seqs));
+  days date[] := array(
+    select distinct f.occurred_at::date from {schema}.fanout_failure f where f.seq = any(seqs));
 begin
   -- A copy that retention has begun would bring an event back under its old number.
   perform {schema}.stop_copies(days) where days <> '{}';
@@ -54,26 +74,46 @@ begin
     delete from {schema}.fanout_failure f using unnest(seqs) with ordinality w(seq, nth)
     where f.seq = w.seq and f.retry_at = 'infinity' and not f.is_behind
     returning f.seq, f.occurred_at, w.nth
-  ), owing as materialized (
-    select g.*, nextval('{schema_in_literal}.event_seq') as new_seq from (
+  ),
+
+  -- The events that were not fanned out before the move.
+  owing as materialized (
+    select g.*, nextval('{schema_in_literal}.event_seq') as new_seq
+    from (
       select * from gone g
-      where (select true from {schema}.fanout o
+      where (
+        select true from {schema}.fanout o
         where o.seq = g.seq and o.occurred_at = g.occurred_at) is null
-      order by g.nth) g
-  ), renumbered as (
-    update {schema}.event e set seq = o.new_seq from owing o
-      where (e.seq, e.occurred_at) = (o.seq, o.occurred_at)
-  ), keyed as (
-    update {schema}.record_key k set seq = o.new_seq from owing o
-      where k.occurred_at = o.occurred_at and k.seq = o.seq
-  ), used as (
-    update {schema}.job_step s set event_seq = o.new_seq, listed_up_to = null from owing o
-      where s.event_seq = o.seq
-  ), fed as (
+      order by g.nth
+    ) g
+  ),
+
+  renumbered_events as (
+    update {schema}.event e set seq = o.new_seq
+    from owing o
+    where (e.seq, e.occurred_at) = (o.seq, o.occurred_at)
+  ),
+
+  renumbered_keys as (
+    update {schema}.record_key k set seq = o.new_seq
+    from owing o
+    where k.occurred_at = o.occurred_at and k.seq = o.seq
+  ),
+
+  renumbered_steps as (
+    update {schema}.job_step s set event_seq = o.new_seq, listed_up_to = null
+    from owing o
+    where s.event_seq = o.seq
+  ),
+
+  -- The events are listed for waits at once, so that no wait times out before their fan-out.
+  fed as (
     insert into {schema}.wait_feed (first_at, last_at, seqs)
-    select min(o.occurred_at), max(o.occurred_at), array_agg(o.new_seq) from owing o
+    select min(o.occurred_at), max(o.occurred_at), array_agg(o.new_seq)
+    from owing o
     having count(*) > 0 and exists (select from {schema}.awaited_type t where t.kept_until > now())
   )
+
   insert into {schema}.owed select o.new_seq, o.occurred_at from owing o;
 
   perform {schema}.wake_relay('owed') where found;
@@ -91,6 +131,7 @@ begin
 end
 $$;
 
+-- Releases the copied jobs, in the order that they had in the source.
 create or replace function {schema}.tenant_pass_thaw_copied_jobs(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -99,17 +140,19 @@ declare
   ids bigint[];
 begin
   select max(array[r.place, r.new_id]), array_agg(r.new_id order by r.place, r.new_id)
-    into last, ids from (
-    select * from {schema}.tenant_move_row r
-    where r.place is not null and (r.place, r.new_id) > (after[1], after[2])
-    order by r.place, r.new_id limit {schema}.tenant_rows_max()) r;
+    into last, ids
+    from (
+      select * from {schema}.tenant_move_row r
+      where r.place is not null and (r.place, r.new_id) > (after[1], after[2])
+      order by r.place, r.new_id limit {schema}.tenant_rows_max()) r;
+
   perform {schema}.tenant_thaw_jobs(m, ids);
 end
 $$;
 
--- Frees the held jobs whose ids were drawn before this pass began. Among later jobs, the pass could
--- miss one that is not yet committed, and free the next job of that key first. `after_key` has the
--- last id read, and the last to read.
+-- Releases the held jobs whose ids were drawn before this pass began. Among later jobs, the pass
+-- could miss one that is not yet committed, and release the next job of that key first. `after_key`
+-- has two bounds: the last id read, and the last to read.
 create or replace function {schema}.tenant_pass_thaw_jobs(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -127,22 +170,26 @@ begin
 end
 $$;
 
+-- Releases the copied events, in the order that they had in the source.
 create or replace function {schema}.tenant_pass_thaw_copied_events(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
   seqs bigint[];
 begin
-  select max(r.old_id), array_agg(r.new_id order by r.old_id) into last, seqs from (
-    select * from {schema}.tenant_move_row r
-    where r.kind = 'event' and r.old_id > coalesce(m.after_key::bigint, 0)
-    order by r.old_id limit {schema}.tenant_rows_max()) r;
+  select max(r.old_id), array_agg(r.new_id order by r.old_id)
+    into last, seqs
+    from (
+      select * from {schema}.tenant_move_row r
+      where r.kind = 'event' and r.old_id > coalesce(m.after_key::bigint, 0)
+      order by r.old_id limit {schema}.tenant_rows_max()) r;
+
   perform {schema}.tenant_thaw_events(seqs);
 end
 $$;
 
--- Frees the held events. Like `tenant_pass_thaw_jobs`, this pass reads only what was numbered
--- before it began.
+-- Releases the held events. Like `tenant_pass_thaw_jobs`, this pass reads only what was numbered
+-- before it began, and keeps both bounds in `after_key`.
 create or replace function {schema}.tenant_pass_thaw_events(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -152,14 +199,18 @@ declare
   seqs bigint[];
 begin
   select case count(*) when {schema}.tenant_rows_max() then array[max(f.seq), bounds[2]] end,
-    array_agg(f.seq order by f.seq)
-    into last, seqs from (
-      select * from {schema}.fanout_failure f where f.seq > bounds[1] and f.seq <= bounds[2]
+      array_agg(f.seq order by f.seq)
+    into last, seqs
+    from (
+      select * from {schema}.fanout_failure f
+      where f.seq > bounds[1] and f.seq <= bounds[2]
       order by f.seq limit {schema}.tenant_rows_max()) f;
+
   perform {schema}.tenant_thaw_events(seqs);
 end
 $$;
 
+-- Empties `tenant_move_row`. Deleting its rows is cheap, so a call takes more than in other passes.
 create or replace function {schema}.tenant_pass_forget_rows(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -170,8 +221,8 @@ begin
 end
 $$;
 
--- Frees up to `most` of the jobs and events that are still held, or all for null. Returns whether
--- any are left.
+-- Releases up to `most` of the jobs and of the events that are still held, or all for null. Returns
+-- whether more may be left.
 create or replace function {schema}.tenant_thaw_rest(m {schema}.tenant_move, most integer)
   returns boolean language plpgsql as $$
 declare
@@ -185,9 +236,9 @@ begin
 end
 $$;
 
--- Catches up with the writers, and ends the move. They wait only for the last few rows, at the locks
--- that the change of triggers takes on `owed` and `job`. Every writer takes its own lock on that
--- table before it draws a number, so those that wait are numbered after these rows.
+-- Catches up with the writers, and ends the move. They wait only for the last few rows, at the
+-- locks that the change of triggers takes on `owed` and `job`. Every writer takes its own lock on
+-- that table before it draws a number, so those that wait are numbered after these rows.
 create or replace function {schema}.tenant_pass_finish(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -196,6 +247,7 @@ begin
     last := '';
     return;
   end if;
+
   update {schema}.tenant_move u set finished_at = now(), tenant = null where u.id = m.id;
   perform {schema}.tenant_put_triggers();
   perform {schema}.tenant_thaw_rest(m, null);
@@ -203,16 +255,19 @@ begin
 end
 $$;
 
--- Frees what is held, and ends the move in this database.
+-- Releases the held work, and ends the move in this database.
 create or replace function {schema}.tenant_release(plan jsonb) returns jsonb language plpgsql as $$
 begin
   perform set_config('postrider.moving', 'on', true);
-  return {schema}.tenant_advance(plan, case when plan ? 'in_steps' then '{loosen}'::text[] end
-    || '{drop_duplicates,thaw_copied_jobs,thaw_jobs,thaw_copied_events,thaw_events,forget_rows,finish}'::text[]);
+  return {schema}.tenant_advance(plan,
+    case when plan ? 'in_steps' then '{loosen}'::text[] end
+      || '{drop_duplicates,thaw_copied_jobs,thaw_jobs,thaw_copied_events,thaw_events,'
+        'forget_rows,finish}'::text[]);
 end
 $$;
 
--- Frees what is held, deletes the sources that the move has created, and forgets the move.
+-- Releases the held work, deletes the webhook sources that the move has created, and forgets the
+-- move. `tenant_import_source` has noted those with the new id 1.
 create or replace function {schema}.tenant_cancel(plan jsonb) returns jsonb language plpgsql as $$
 declare
   unfinished jsonb;
@@ -220,6 +275,7 @@ begin
   delete from {schema}.source s
     where ({schema}.tenant_moving()).id = (plan ->> 'id')::uuid
       and {schema}.tenant_new_id('source', hashtextextended(s.name, 0)) = 1;
+
   unfinished := {schema}.tenant_release(plan);
   delete from {schema}.tenant_move m where m.id = (plan ->> 'id')::uuid and unfinished is null;
   return unfinished;
