@@ -1,7 +1,7 @@
 //! Only a few SQL files insert into the job tables, or know how a batch is stored.
 //!
 //! All others include the parts that `sql/README.md` names under "The parts that own jobs". A new
-//! statement then cannot forget a column or a lane's call, or count a batch as one job.
+//! statement then cannot forget a column or a lane's wake-up, or count a batch as one job.
 
 use super::{File, Problem};
 use crate::sql::DIRECTORY;
@@ -42,7 +42,7 @@ const RULES: [Rule; 5] = [
     },
 ];
 
-const KNOW_BATCHES: [&str; 29] = [
+const KNOW_BATCHES: [&str; 30] = [
     // The functions that split, claim and complete batches.
     "batches",
     "batch_claims",
@@ -78,6 +78,7 @@ const KNOW_BATCHES: [&str; 29] = [
     "lanes_change",
     // A tenant's move, which leaves batches behind.
     "can_move",
+    "tenant_batches",
 ];
 
 pub(super) fn check(file: &File) -> Vec<Problem> {

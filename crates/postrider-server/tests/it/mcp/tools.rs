@@ -74,7 +74,7 @@ async fn an_assistant_manages_jobs_and_each_change_is_audited_under_its_token() 
     served
         .program
         .client
-        .batch_execute("select postrider.hold_group('', 'import:42')")
+        .batch_execute("select postrider.lock_group('', 'import:42')")
         .await
         .unwrap();
     let token = served.token("bob", "operator").await;

@@ -1,8 +1,5 @@
 -- Records outbox rows as events: new rows from the trigger, and waiting rows in chunks.
 
--- The signature of version 0.3.0 and earlier, dropped in the transaction that replaces its callers.
-drop function if exists {schema}.adopt_record(integer, {schema}.adoption_row);
-
 -- Records a decoded row as `record` would, but with the row's time, and with its id however old.
 -- Returns 'recorded', 'duplicate', or 'taken' if the id belongs to a different event.
 create or replace function {schema}.adopt_record(

@@ -5,9 +5,6 @@
 -- *copy*, and the id is null where nothing refers to the row. In a copy, a JSON column goes as
 -- text, so that a JSON null stays distinct from an SQL null.
 
--- Only version 0.1.1 called these, and it is locked out. Later releases up to 0.3.0 installed them.
-drop function if exists {schema}.tenant_list(jsonb), {schema}.tenant_export(jsonb);
-
 -- Returns whether a finished job of the moving tenant goes with it.
 create or replace function {schema}.tenant_history_moves(h {schema}.job_history) returns boolean
   language sql stable as $$

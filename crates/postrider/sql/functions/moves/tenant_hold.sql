@@ -21,14 +21,6 @@
 --   release              target    tenant_release.sql
 --   cancel               both      tenant_release.sql
 
--- Signatures of earlier releases. They are dropped here and not in a migration, so that their
--- callers are replaced in the same transaction. Versions 0.2.0 and 0.3.0 had the first, and version
--- 0.1.1 the others.
-drop function if exists {schema}.is_moved_job({schema}.job_state, text),
-  {schema}.tenant_hold_event({schema}.event),
-  {schema}.tenant_thaw(boolean),
-  {schema}.tenant_note_fanout(bigint, timestamptz, integer, bigint);
-
 -- Returns whether a subscription's jobs move with their tenant. Alerts belong to their database.
 create or replace function {schema}.tenant_subscription_moves(id integer) returns boolean
   language plpgsql stable as $$

@@ -4,10 +4,6 @@
 -- arguments, which may be gone. So each key also has a `portable_hash`, with the kind's name. A
 -- copy is stored under that, until an `enqueue` computes both and adopts it.
 
--- The signature of version 0.2.0, dropped in the transaction that replaces its callers.
-drop function if exists {schema}.claim_unique_job(
-  integer, text, jsonb, bigint, text[], interval, timestamptz, boolean);
-
 -- In the source: reads the next unique keys, and returns the hashes of the moving tenant's. `last`
 -- is the last hash read, or null at the end.
 create or replace function {schema}.tenant_unique_window(

@@ -13,7 +13,7 @@ begin
   if current_setting('postrider.moving', true) = 'on' then
     return null;
   elsif tg_op = 'DELETE' then
-    perform {schema}.follow_retry(j.id) from {schema}.job j where j.id = old.id;
+    perform {schema}.apply_retry(j.id) from {schema}.job j where j.id = old.id;
     return null;
   end if;
 
@@ -65,7 +65,7 @@ end
 $$;
 
 -- Tells a retried job's groups and steps that it runs again.
-create or replace function {schema}.follow_retry(job_id bigint) returns void
+create or replace function {schema}.apply_retry(job_id bigint) returns void
   language plpgsql as $$
 begin
   -- The job is an unfinished member of its groups again. A member with a `place` is a child, whose
@@ -73,16 +73,16 @@ begin
   with member as (
     update {schema}.group_member m
     set ended_as = null
-    where m.job_id = follow_retry.job_id and m.job_id > 0
+    where m.job_id = apply_retry.job_id and m.job_id > 0
     returning m.place
   )
   update {schema}.job j
   set is_awaited = true
-  where j.id = follow_retry.job_id and exists (select from member m where m.place is not null);
+  where j.id = apply_retry.job_id and exists (select from member m where m.place is not null);
 
   -- A retry from a chosen step decides by itself what to forget.
   if current_setting('postrider.retry', true) is distinct from 'from_step'
-    and exists (select from {schema}.job_step s where s.job_id = follow_retry.job_id)
+    and exists (select from {schema}.job_step s where s.job_id = apply_retry.job_id)
   then
     perform {schema}.forget_failures(job_id);
   end if;

@@ -2,7 +2,7 @@
 
 -- Returns a group, which it creates if necessary, and locks it. The group then cannot finish during
 -- this transaction, unless it has finished already.
-create or replace function {schema}.hold_group(tenant text, name text) returns {schema}.job_group
+create or replace function {schema}.lock_group(tenant text, name text) returns {schema}.job_group
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
   locked {schema}.job_group;
@@ -12,12 +12,12 @@ begin
 
   loop
     select * into locked from {schema}.job_group g
-    where g.tenant = hold_group.tenant and g.name = hold_group.name for key share;
+    where g.tenant = lock_group.tenant and g.name = lock_group.name for key share;
     if found then
       return locked;
     end if;
 
-    insert into {schema}.job_group (tenant, name) values (hold_group.tenant, hold_group.name)
+    insert into {schema}.job_group (tenant, name) values (lock_group.tenant, lock_group.name)
       on conflict do nothing;
   end loop;
 end
@@ -39,7 +39,7 @@ begin
     group by 1, 2
     order by 1, 2
   loop
-    locked := {schema}.hold_group(joining.tenant, joining.name);
+    locked := {schema}.lock_group(joining.tenant, joining.name);
     if locked.finished_at is not null then
       perform {schema}.refuse('PR002', 'group',
         format('group: %s has finished', to_json(locked.name)), 'Use a new name for a new group.');

@@ -88,7 +88,7 @@ create or replace function {schema}.start_children(
   returns boolean language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  job_tenant text := {schema}.hold_job(job_id, token);
+  job_tenant text := {schema}.lock_leased_job(job_id, token);
   step {schema}.job_step;
   children_group_id bigint;
   child_ids bigint[];
@@ -200,7 +200,7 @@ declare
   step {schema}.job_step;
   children_group_id bigint;
 begin
-  perform {schema}.hold_job(job_id, token);
+  perform {schema}.lock_leased_job(job_id, token);
 
   select *
     into strict step

@@ -106,7 +106,7 @@ create or replace function {schema}.close_group(name text, type text, tenant tex
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  the_group {schema}.job_group := {schema}.hold_group(tenant, name);
+  the_group {schema}.job_group := {schema}.lock_group(tenant, name);
 begin
   -- An engine records the group's event later, so its type is checked now, with sample counts.
   perform {schema}.check_undeclared(type, null) where starts_with(type, 'postrider.');
@@ -277,7 +277,7 @@ $$;
 --
 -- The trigger cannot name the groups itself, because it does not see a group that the job is just
 -- joining.
-create or replace function {schema}.call_groups_of_jobs(after bigint) returns bigint[]
+create or replace function {schema}.wake_groups_of_jobs(after bigint) returns bigint[]
   language plpgsql as $$
 declare
   deleted_ids bigint[];
@@ -396,7 +396,7 @@ begin
     return after;
   end if;
 
-  replaced_ids := {schema}.call_groups_of_jobs(after);
+  replaced_ids := {schema}.wake_groups_of_jobs(after);
 
   for wake_up in select * from {schema}.next_group_calls(1000, after) loop
     if wake_up.group_id is not null then

@@ -20,7 +20,7 @@ declare
   step {schema}.job_step;
   judged record;
 begin
-  perform {schema}.hold_job(job_id, token);
+  perform {schema}.lock_leased_job(job_id, token);
 
   select *
     into strict step
@@ -111,7 +111,7 @@ $$;
 
 -- Ends those of the steps `names` that are waits, and cancels their children. They belong to a
 -- branch that has lost, or to code that no longer exists. The caller has locked the job.
-create or replace function {schema}.end_calls(job_id bigint, names text[]) returns void
+create or replace function {schema}.end_waits(job_id bigint, names text[]) returns void
   language plpgsql as $$
 declare
   step {schema}.job_step;
@@ -120,7 +120,7 @@ begin
   -- Deletes the sleeps, waits and conditions that are open, and the waits that have got an event.
   with ended as (
     delete from {schema}.job_step s
-    where s.job_id = end_calls.job_id
+    where s.job_id = end_waits.job_id
       and s.name = any(names)
       and (s.kind is null or s.kind = 'condition')
       and (s.finished_at is null or s.event_seq is not null) is true
@@ -133,7 +133,7 @@ begin
   if has_freed_event then
     update {schema}.job_step s
       set listed_up_to = null
-      where s.job_id = end_calls.job_id and (s.kind is null and s.listed_up_to is not null) is true;
+      where s.job_id = end_waits.job_id and (s.kind is null and s.listed_up_to is not null) is true;
   end if;
 
   -- A step with children stays, because it links them to their parent. It is marked as handled, so
@@ -141,7 +141,7 @@ begin
   for step in
     update {schema}.job_step s
     set is_handled = true
-    where s.job_id = end_calls.job_id and s.name = any(names) and (s.kind = 'children') is true
+    where s.job_id = end_waits.job_id and s.name = any(names) and (s.kind = 'children') is true
     returning s.*
   loop
     perform {schema}.cancel_children(step);
@@ -157,8 +157,8 @@ create or replace function {schema}.end_race(
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  perform {schema}.hold_job(job_id, token);
-  perform {schema}.end_calls(job_id, losers);
+  perform {schema}.lock_leased_job(job_id, token);
+  perform {schema}.end_waits(job_id, losers);
   perform {schema}.store_step(job_id, token, name, output, duration, null);
 
   -- `is_race` tells a race from an ordinary step whose result happens to have a `winner`.
@@ -174,7 +174,7 @@ create or replace function {schema}.leave_wait(job_id bigint, token bigint, name
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  perform {schema}.hold_job(job_id, token);
+  perform {schema}.lock_leased_job(job_id, token);
 
   update {schema}.job_step s
     set subject_hash = null

@@ -17,7 +17,7 @@ create or replace function {schema}.fail_step(
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  job_tenant text := {schema}.hold_job(job_id, token);
+  job_tenant text := {schema}.lock_leased_job(job_id, token);
   at timestamptz := clock_timestamp();
   failure jsonb := jsonb_build_object('error', error);
   size integer := octet_length(failure::text);
@@ -102,7 +102,7 @@ create or replace function {schema}.handle_failures(job_id bigint, token bigint,
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  perform {schema}.hold_job(job_id, token);
+  perform {schema}.lock_leased_job(job_id, token);
 
   update {schema}.job_step s
     set is_handled = true

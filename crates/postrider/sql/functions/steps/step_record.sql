@@ -122,7 +122,7 @@ create or replace function {schema}.keep_record(
 declare
   pair jsonb;
 begin
-  perform {schema}.hold_job(job_id, token);
+  perform {schema}.lock_leased_job(job_id, token);
 
   -- Renames the steps. An unfinished failure that already has the new name gives way.
   for pair in select * from jsonb_array_elements(renamed) loop
@@ -137,7 +137,7 @@ begin
   end loop;
 
   -- Ends the dropped waits that are still open. One that has got its event meanwhile keeps it.
-  perform {schema}.end_calls(job_id, array(
+  perform {schema}.end_waits(job_id, array(
       select s.name
       from {schema}.job_step s
       where s.job_id = keep_record.job_id
@@ -165,7 +165,7 @@ declare
   at timestamptz := clock_timestamp() + shift;
   held_for interval;
 begin
-  perform {schema}.hold_job(job_id, token);
+  perform {schema}.lock_leased_job(job_id, token);
 
   update {schema}.job_step s
     set hold = difference

@@ -16,9 +16,6 @@
 -- one job's steps often wraps its other conditions in `(...) is true`. That hides them from the
 -- planner, which might otherwise choose the wrong one of the table's partial indexes.
 
--- Release 0.1.1 had this function.
-drop function if exists {schema}.check_step(bigint, text, integer);
-
 -- Checks a new step whose result has this many `bytes`. Rejects an invalid name, and a step that
 -- takes its job over the limit on steps or on the size of all results.
 --
@@ -86,7 +83,7 @@ create or replace function {schema}.store_step(
   job_id bigint, token bigint, name text, output jsonb, duration interval, output_text text)
   returns void language plpgsql as $$
 declare
-  job_tenant text := {schema}.hold_job(job_id, token);
+  job_tenant text := {schema}.lock_leased_job(job_id, token);
   at timestamptz := clock_timestamp();
   size integer;
   totals record;
@@ -189,7 +186,7 @@ create or replace function {schema}.save_step_text(
   set plan_cache_mode = force_generic_plan as $$
 declare
   parsed jsonb := {schema}.lossy_jsonb(output);
-  job_tenant text := {schema}.hold_job(job_id, token);
+  job_tenant text := {schema}.lock_leased_job(job_id, token);
   at timestamptz := clock_timestamp();
 begin
   -- The fast path. A short result among a job's first 16 steps cannot exceed a limit, and takes one
@@ -247,7 +244,7 @@ create or replace function {schema}.report_progress(job_id bigint, token bigint,
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  job_tenant text := {schema}.hold_job(job_id, token);
+  job_tenant text := {schema}.lock_leased_job(job_id, token);
 begin
   if not {schema}.is_short(progress) then
     perform {schema}.refuse('PR002', 'progress', 'progress: is longer than 1024 bytes');

@@ -12,9 +12,6 @@
 -- An event is *unlisted* while it waits for its fan-out or is in a feed. `waits.sql` explains why
 -- no wait misses an event.
 
--- Release 0.1.1 had this function.
-drop function if exists {schema}.await_type(text, timestamptz);
-
 -- Makes sure that the events of the types of the wait `w` are listed until a week after `deadline`.
 -- A row gets an extra day, so that it changes at most once a day.
 create or replace function {schema}.await_types(w {schema}.job_step, deadline timestamptz)
@@ -221,7 +218,7 @@ end
 $$;
 
 -- Inserts a wake-up for each of the `hashes` that an open wait has.
-create or replace function {schema}.call_waits(hashes bigint[]) returns void
+create or replace function {schema}.add_wait_wake_ups(hashes bigint[]) returns void
   language plpgsql set enable_bitmapscan = off as $$
 declare
   -- One scan in the order of the index is cheaper than a probe for each hash.
@@ -301,7 +298,7 @@ begin
   end loop;
 
   if hashes is not null then
-    perform {schema}.call_waits(hashes);
+    perform {schema}.add_wait_wake_ups(hashes);
   end if;
   perform {schema}.note_handled('wait_feed', handled_ids);
 

@@ -7,9 +7,6 @@
 -- events, among those that were listed up to the id `listed_up_to`. The wait's next search
 -- continues at that position, and so does the job's next wait for the same events.
 
--- Release 0.1.1 had this function.
-drop function if exists {schema}.awaited_event({schema}.job_step, boolean);
-
 -- Returns those `streams` of the wait `w` that have events, and the highest id in `listed_event`
 -- among those events, or 0. Only one transaction lists at a time, so events that are listed later
 -- have higher ids.

@@ -20,13 +20,6 @@
 -- long as to run them. `wake_waits` itself does not, because one subject may have most of the
 -- waits.
 
--- Release 0.1.1 had these signatures.
-drop function if exists {schema}.judge_wait({schema}.job_step, timestamptz),
-  {schema}.answer_call({schema}.job_step, timestamptz, timestamptz);
-
--- Releases 0.2.0 and 0.3.0 had this signature.
-drop function if exists {schema}.answer_call({schema}.job_step, {schema}.wait_call, timestamptz);
-
 -- The first half of `judge_wait`, with the same results. It leaves one case undecided: a wait for
 -- an event that has found none by its deadline gets the `verdict` `expired`. `unlisted` is passed
 -- to `search_overtaken`.
@@ -275,7 +268,7 @@ declare
   at timestamptz := clock_timestamp() + shift;
   step {schema}.job_step;
 begin
-  step.tenant := {schema}.hold_job(job_id, token);
+  step.tenant := {schema}.lock_leased_job(job_id, token);
   perform {schema}.check_span('duration', duration, null);
   perform {schema}.check_text('subject', subject, 1024, null) where type is not null;
 
@@ -305,7 +298,7 @@ $$;
 -- `read_overtaken`.
 --
 -- Returns whether the job `is_woken`, and the `cost` of this work, where 1 is that of a usual wait.
-create or replace function {schema}.answer_call(
+create or replace function {schema}.answer_wake_up(
   w {schema}.job_step, c {schema}.wait_call, at timestamptz, unlisted jsonb,
   out is_woken boolean, out cost integer)
   language plpgsql set plan_cache_mode = force_generic_plan as $$
@@ -391,7 +384,7 @@ create or replace function {schema}.wake_waits(shift interval, out woken integer
 declare
   wake_up {schema}.wait_call;
   step {schema}.job_step;
-  -- In the unit of the `cost` of `answer_call`.
+  -- In the unit of the `cost` of `answer_wake_up`.
   budget integer := 500;
   unlisted jsonb;
   answered record;
@@ -448,7 +441,7 @@ begin
         unlisted := {schema}.read_overtaken();
       end if;
 
-      answered := {schema}.answer_call(step, wake_up, clock_timestamp() + shift, unlisted);
+      answered := {schema}.answer_wake_up(step, wake_up, clock_timestamp() + shift, unlisted);
       woken := woken + answered.is_woken::integer;
       budget := budget - answered.cost;
       previous_job_id := step.job_id;

@@ -13,9 +13,6 @@
 -- records a deletion under the old one. The header then lists the fields that differ, so that a
 -- sink can tell whether the row has left its place there.
 
--- The signature of version 0.3.0 and earlier, whose replacement is created in the same transaction.
-drop function if exists {schema}.watch_record(text, text, jsonb, text, text);
-
 -- Returns the name of a watch's trigger function.
 create or replace function {schema}.watch_function(watch_id integer) returns text
   language sql immutable as $$ select format('%s.watch_%s', {schema_literal}, watch_id) $$;

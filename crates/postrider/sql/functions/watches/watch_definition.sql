@@ -3,10 +3,6 @@
 -- A *template*, such as `order:{id}`, makes an event's subject, key or tenant from the columns in
 -- its braces. A parameter named `field` is the argument that an error names.
 
--- The signature of version 0.3.0 and earlier. It is dropped here and not in a migration, so that
--- its replacement is created in the same transaction.
-drop function if exists {schema}.watch_row(regclass, text, text, text[], text, text, text, boolean);
-
 -- Rejects a column that cannot be part of a subject, key or tenant.
 create or replace function {schema}.check_watch_part(relation regclass, name text, field text)
   returns void language plpgsql as $$

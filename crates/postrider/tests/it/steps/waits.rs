@@ -233,7 +233,7 @@ async fn a_subject_with_many_waits_hides_no_other_from_its_call() {
         insert into job_step (job_id, name, tenant, started_at, due_at, check_at, subject_hash)
         select n, 'w', '', now(), now(), now(), case n when 1 then -1 when 2 then 3 else 1 end
         from generate_series(1, 1500) n;
-        select call_waits('{3, 1, 2, 3, 0, -1}')";
+        select add_wait_wake_ups('{3, 1, 2, 3, 0, -1}')";
     fixture.sql(waits).await;
 
     let called = "select c.subject_hash::text from wait_call c order by c.subject_hash";

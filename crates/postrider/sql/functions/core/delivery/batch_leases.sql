@@ -56,7 +56,7 @@ $$;
 -- Locks a running job against its settle and its rescue, and returns its tenant. Raises an error if
 -- the job is not leased under the token. A job in a batch first gets a row of its own, because the
 -- lock would otherwise stop the batch's other jobs too.
-create or replace function {schema}.hold_job(job_id bigint, token bigint) returns text
+create or replace function {schema}.lock_leased_job(job_id bigint, token bigint) returns text
   language plpgsql as $$
 declare
   tenant text;

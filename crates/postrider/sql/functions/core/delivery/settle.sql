@@ -63,7 +63,7 @@ $$;
 
 -- Returns the tenant of a job, and raises an error if the job is not leased under the token. A job
 -- in a batch gets a row of its own here, so that no handler's transaction has to split the batch.
--- Unlike `hold_job`, this usually locks and writes nothing.
+-- Unlike `lock_leased_job`, this usually locks and writes nothing.
 create or replace function {schema}.check_lease(job_id bigint, token bigint) returns text
   language plpgsql as $$
 begin
@@ -72,6 +72,6 @@ begin
      -- The count is one only for a job that is leased under the token and has a row of its own.
      from ({count_jobs(which => j.id = job_id and j.lease_token = token)}) c
      where c.jobs = 1),
-    {schema}.hold_job(job_id, token));
+    {schema}.lock_leased_job(job_id, token));
 end
 $$;

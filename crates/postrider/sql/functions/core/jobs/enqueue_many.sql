@@ -201,7 +201,7 @@ begin
   if jsonb_array_length(jobs) < 2 or not {schema}.are_plain_jobs(jobs, at) then
     -- Locks groups before unique keys, as does a transaction that has added to the group before.
     if has_groups then
-      perform {schema}.hold_group(g.tenant, g.name)
+      perform {schema}.lock_group(g.tenant, g.name)
       from (
         select distinct coalesce(job ->> 'tenant', ''), job ->> 'group'
         from jsonb_array_elements(jobs) job

@@ -16,11 +16,6 @@
 -- either after its commit, or first. In the second case the job is left alone, and the writer sets
 -- a new one. `tests/it/worlds/timer.world` tries each order.
 
--- Signatures of version 0.3.0, dropped in the transaction that replaces their callers.
-drop function if exists {schema}.timer_cover({schema}.subscription, interval, timestamptz, jsonb),
-  {schema}.cancel_waiting_jobs(bigint[], text),
-  {schema}.timer_cover_piece({schema}.watch, jsonb[]);
-
 -- Returns the name of a timer's job kind.
 create or replace function {schema}.timer_kind_name(w {schema}.watch) returns text
   language sql immutable as $$ select substr(w.type, length('timer:') + 1) collate "default" $$;

@@ -11,10 +11,6 @@
 -- `timer_triggers.sql` generates the trigger function, which changes jobs through `timer_jobs.sql`.
 -- `timer_rows.sql` gives jobs to the rows that exist already, or that changed without a trigger.
 
--- The signature of version 0.3.0, whose replacement is created in the same transaction.
-drop function if exists {schema}.timer_row(
-  text, regclass, text, interval, interval, text, text, text, boolean);
-
 -- Rejects a column that is not of a date or timestamp type.
 create or replace function {schema}.check_timer_column(relation regclass, name text) returns void
   language plpgsql as $$
