@@ -360,6 +360,7 @@ const FUNCTIONS: &[&str] = &[
     function!("steps/children"),
     function!("steps/races"),
     function!("released/races"),
+    function!("released/renamed"),
     function!("steps/step_cancellation"),
     function!("steps/step_record"),
     function!("core/jobs/job_control"),

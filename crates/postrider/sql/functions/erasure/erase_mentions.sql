@@ -1,10 +1,10 @@
 -- The last part of an erasure's check: searches the text of every table for what names the
 -- customer. It finds what no selection can, such as an address in somebody else's event, and
--- changes nothing.
+-- changes nothing. The parameter `w` is the selection, which `erase_selection.sql` describes.
 
 -- Returns a regular expression for the selection's names as whole words, or null if it has none. A
 -- name is the subject, the payload's value if it has only one, or a tenant that is deleted. Numbers
--- and names under four characters would be found everywhere.
+-- and names under four characters are left out, because they would be found everywhere.
 create or replace function {schema}.mention_pattern(w jsonb) returns text
   language sql immutable as $$
   with payload_value as (

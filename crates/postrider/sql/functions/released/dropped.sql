@@ -50,8 +50,8 @@ begin
       -- Last in version 0.3.0.
       'answer_call', 'batch_rows', 'call_groups_of_jobs', 'call_waits', 'choose_in_own_lane',
       'choose_in_shared_lane', 'choose_whole_rows', 'end_calls', 'first_rows', 'fitting_rows',
-      'follow_retry', 'hold_group', 'hold_job', 'own_lane', 'running_rows', 'shared_lane_head',
-      'tenant_export', 'tenant_list')
+      'follow_retry', 'own_lane', 'running_rows', 'shared_lane_head', 'tenant_export',
+      'tenant_list')
   loop
     execute format('drop function %s', unused);
   end loop;

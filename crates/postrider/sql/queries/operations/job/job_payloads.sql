@@ -34,7 +34,8 @@ select j.id, j.arguments, e.data, coalesce(e.headers, j.headers) as headers,
     where s.job_id = j.id
       and s.name <> ''
       and not {has_heard_event(step => s)})
-  -- A log's lines have no fields, but may quote those of its other values.
+  -- Of its log, only objects and arrays are documents. A line of text has no fields, though it
+  -- may quote theirs.
   || array(
     select l.data
     from {schema}.log_entry l
@@ -45,7 +46,7 @@ select j.id, j.arguments, e.data, coalesce(e.headers, j.headers) as headers,
   nearby.neighbours,
   coalesce(offspring.ids, '{}') as descendants,
 
-  -- Each of these is a reason why something is unknown.
+  -- `is_complete`: none of these reasons for an unknown document applies.
   (output_size.is_large
     or cardinality(nearby.neighbours) > :neighbours_max
     or cardinality(offspring.ids) > :neighbours_max
@@ -79,7 +80,8 @@ cross join lateral (
     else octet_length(j.output::text) > :bytes_max
   end is true) output_size(is_large)
 
--- What its first 1,000 attempts report. `calls` has the neighbours in each call.
+-- What up to 1,001 of its attempts report; more than 1,000 make the result incomplete. `calls` has
+-- the neighbours in each call.
 cross join lateral (
   select count(*) as attempts,
     bool_or(a.report ? 'forgotten_steps') as has_forgotten_steps,

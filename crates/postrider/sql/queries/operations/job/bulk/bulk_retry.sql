@@ -9,6 +9,9 @@
 --
 -- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
 -- `lanes` lists the lanes that `lanes_free` must recheck.
+--
+-- `selected_finished` gives `scanned` and `picked`. `retry_jobs` calls each job `h`, and gives
+-- `retried`.
 with {selected_finished},
 
 retryable as materialized (
