@@ -117,9 +117,11 @@ impl ErrorKind {
 
 /// An error returned by Postrider. Match on its [kind](Error::kind) to handle it.
 ///
-/// `Display` prints only the message. The [hint](Error::hint), which often says what to do, is its
-/// first [source](std::error::Error::source), so `anyhow` and a job's stored error show it too. The
-/// `?` operator converts an [`Invalid`] to this type, and in a handler converts this type to a
+/// `Display` prints only the message. The [hint](Error::hint) often says what to do. A hint of
+/// Postrider's own is also the error's first [source](std::error::Error::source), so `anyhow` and a
+/// job's stored error show it. With a hint of PostgreSQL's, the first source is the driver's error.
+///
+/// The `?` operator converts an [`Invalid`] to this type, and in a handler converts this type to a
 /// retry.
 ///
 /// ```no_run
