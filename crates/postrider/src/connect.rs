@@ -35,7 +35,7 @@ const FULL_WAIT: Duration = Duration::from_secs(30);
 const FULL_AGAIN_MIN: Duration = Duration::from_millis(50);
 const FULL_AGAIN_MAX: Duration = Duration::from_secs(1);
 /// How long a new connection may stay silent before a full pooler is taken for the cause.
-pub(crate) const HELD_AFTER: Duration = Duration::from_secs(1);
+pub(crate) const STALLED_AFTER: Duration = Duration::from_secs(1);
 /// The default timeout for the response to a statement.
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
 /// The timeout for a cancel request, which is sent in the background.

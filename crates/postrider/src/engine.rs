@@ -9,7 +9,8 @@
 //! job from its claim to its settle.
 //!
 //! No connection is held while user code runs, except by a handler that works in an engine
-//! transaction. The engine refuses to start unless the pool can serve all holders at once.
+//! transaction. The engine refuses to start unless the pool can serve all who need a connection at
+//! once.
 
 mod builder;
 mod claim;

@@ -68,7 +68,7 @@ pub struct JobLease {
 /// Records events and enqueues jobs in your transaction, so that they commit with your own writes
 /// or not at all.
 ///
-/// A recorder holds no connection and needs no engine. It is cheap to create and clone. Each call
+/// A recorder has no connection and needs no engine. It is cheap to create and clone. Each call
 /// runs one statement on the [`Transaction`] that you pass, whose database role needs the
 /// privileges of a `producer`.
 ///

@@ -4,7 +4,7 @@
 //! [`log_rarely!`](crate::log_rarely) logs it at once and then once a minute, with the number of
 //! `repeats` in between. Those are logged at the level `debug`.
 //!
-//! Invariant: a line with a new cause is never held back.
+//! Invariant: a line with a new cause is never suppressed.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -24,8 +24,8 @@ macro_rules! log_rarely {
     ($level:ident, cause = $cause:expr, target: $target:expr, $($line:tt)+) => {{
         static REPEATS: $crate::Repeats = $crate::Repeats::new();
         match REPEATS.note(&$cause.to_string(), ::std::time::Instant::now()) {
-            Some(held_back) => {
-                let repeats = (held_back > 0).then_some(held_back);
+            Some(suppressed) => {
+                let repeats = (suppressed > 0).then_some(suppressed);
                 ::tracing::$level!(target: $target, repeats = repeats, $($line)+);
             }
             None => ::tracing::debug!(target: $target, is_repeat = true, $($line)+),
@@ -43,7 +43,7 @@ pub struct Repeats(Mutex<BTreeMap<u64, Logged>>);
 #[derive(Debug)]
 struct Logged {
     at: Instant,
-    held_back: u64,
+    suppressed: u64,
 }
 
 impl Repeats {
@@ -53,7 +53,7 @@ impl Repeats {
         Self(Mutex::new(BTreeMap::new()))
     }
 
-    /// Notes that a cause has occurred. If it is to be logged, returns how often it was held back
+    /// Notes that a cause has occurred. If it is to be logged, returns how often it was suppressed
     /// since its last line.
     pub fn note(&self, cause: &str, now: Instant) -> Option<u64> {
         let mut hasher = DefaultHasher::new();
@@ -63,18 +63,18 @@ impl Repeats {
         let is_recent = |logged: &Logged| now.saturating_duration_since(logged.at) < QUIET_FOR;
         let mut causes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(logged) = causes.get_mut(&hash).filter(|logged| is_recent(logged)) {
-            logged.held_back += 1;
+            logged.suppressed += 1;
             return None;
         }
 
-        let held_back = causes.remove(&hash).map_or(0, |logged| logged.held_back);
+        let suppressed = causes.remove(&hash).map_or(0, |logged| logged.suppressed);
         if causes.len() == CAUSES_MAX {
             causes.retain(|_, logged| is_recent(logged));
         }
         if causes.len() < CAUSES_MAX {
-            causes.insert(hash, Logged { at: now, held_back: 0 });
+            causes.insert(hash, Logged { at: now, suppressed: 0 });
         }
-        Some(held_back)
+        Some(suppressed)
     }
 }
 

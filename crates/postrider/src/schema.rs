@@ -13,7 +13,7 @@ pub(crate) const MARK_CLASS: i32 = 1_886_352_244;
 /// The schema used when none is named.
 pub const DEFAULT_SCHEMA: &str = "postrider";
 
-/// The name of the PostgreSQL schema that holds Postrider's tables and functions. The default is
+/// The name of the PostgreSQL schema that contains Postrider's tables and functions. The default is
 /// `postrider`.
 ///
 /// If you choose another, give it to every `Recorder`, `Inbox`, `EngineBuilder` and `Admin` of the
@@ -138,7 +138,7 @@ impl Schema {
     }
 }
 
-/// Hashes with FNV-1a. Keys must be stable across processes and versions, but need not be secure.
+/// Hashes with FNV-1a. Keys must be stable across processes and releases, but need not be secure.
 pub(crate) fn fnv1a(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)

@@ -19,6 +19,8 @@ mod applied;
 mod audit;
 mod backlog_limit;
 mod citus;
+mod claim_request;
+mod claimed_job;
 mod connection;
 #[cfg(feature = "webhook")]
 mod delivery;
@@ -82,6 +84,7 @@ mod portal_revocation;
 mod privileges;
 mod pull;
 mod queue;
+mod recent_events;
 mod rehearsal;
 mod replay;
 mod request_key;
@@ -100,6 +103,7 @@ mod stream;
 pub(crate) mod subject_timeline;
 mod subscription;
 mod subscription_rename;
+mod subscription_row;
 mod subscription_secret;
 mod tally;
 #[cfg(feature = "webhook")]
@@ -119,6 +123,10 @@ use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::{GenericClient as _, Row};
 
 pub(crate) use alert_causes::{AlertSurvey, CONCERNS_MAX, Examined};
+pub(crate) use claim_request::{ClaimRequest, OwnerClaim};
+pub(crate) use claimed_job::{
+    AttemptBudget, BatchRow, ClaimPolicy, ClaimedJob, EnqueuedJob, JobPayload,
+};
 pub(crate) use connection::{Connection, PooledConnection, PooledTransaction};
 #[cfg(feature = "webhook")]
 pub(crate) use delivery::Redelivery;
@@ -138,10 +146,6 @@ use guard::Guard;
 pub(crate) use idle_check::{IdleCheck, IdleSubscriptions};
 pub(crate) use job::FoundJob;
 pub(crate) use job_bulk::{IdRange, Jobs};
-pub(crate) use job_claim::{
-    AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, ClaimedJob, EnqueuedJob, JobPayload,
-    OwnerClaim,
-};
 pub(crate) use job_settle::{JobToEnd, JobToReschedule, Settled, Whereabouts};
 pub(crate) use job_step::{FinishedStep, NextRound, StoredRecord, StoredSteps, Waited, Woken};
 pub(crate) use job_step_failure::{Forgives, StepAttempts};
@@ -149,7 +153,6 @@ pub(crate) use job_step_record::{HeldJobs, JobWithSteps};
 use kept_plans::Way;
 pub(crate) use kept_plans::{KeptPlans, PlansKeptBy};
 pub(crate) use lane::{HeldLane, InLane, LaneName};
-pub(crate) use lease_batches::RecentEvents;
 pub(crate) use master_key::NeededKey;
 pub(crate) use owed::{OwedRows, Snapshot};
 pub(crate) use periodic::{DuePeriodic, Fired};
@@ -159,12 +162,13 @@ pub(crate) use pool::{Reservation, Room};
 pub(crate) use privileges::Lacking;
 use pull::PULL_VERSION;
 pub(crate) use pull::{PullOpening, Pullable, RetryState, WorkerLease};
+pub(crate) use recent_events::RecentEvents;
 pub(crate) use rehearsal::{NO_TOKEN, ToDrop};
 pub(crate) use sample::AfterSample;
 pub(crate) use schedule::{DueSchedule, SchedulePlan};
 pub(crate) use session::Renewed;
 pub(crate) use stream::StreamOffer;
-pub(crate) use subscription::StoredSubscription;
+pub(crate) use subscription_row::StoredSubscription;
 pub(crate) use tally::CountedAttempt;
 
 pub(crate) use self::watch::missing_table;

@@ -1,4 +1,4 @@
-//! The switch `strict`, which turns on the rules that programs for earlier versions cannot keep.
+//! The switch `strict`, which turns on the rules that programs for earlier releases cannot keep.
 
 use crate::{Error, ErrorKind};
 

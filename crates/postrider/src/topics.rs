@@ -68,7 +68,7 @@ pub mod database {
     pub use crate::schema::DEFAULT_SCHEMA;
 }
 
-/// What an engine reports: its health and counts, and the results of a run or a rehearsal.
+/// What an engine reports: its health and counts, and the results of a single run or a rehearsal.
 #[cfg(feature = "engine")]
 pub mod report {
     pub use crate::engine::{

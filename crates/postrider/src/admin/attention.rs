@@ -74,7 +74,7 @@ pub(crate) fn examine<'a>(
         concerns.extend(of_features(store, &survey).await?);
         concerns.extend(of_notification_queue(survey.notification_queue_usage, limits));
         if survey.snapshots {
-            concerns.extend(of_old_snapshots(&store.horizon_holders().await?, limits));
+            concerns.extend(of_old_snapshots(&store.old_snapshots().await?, limits));
         }
         if survey.pinned {
             concerns.extend(of_pinned(store.pinned().await?, limits));
@@ -132,7 +132,7 @@ async fn of_features(store: &Store, survey: &AlertSurvey) -> Result<Vec<Concern>
     if survey.waits {
         concerns.extend(of_stalls(&store.stalls(false).await?));
     }
-    if survey.holds {
+    if survey.held_jobs {
         concerns.extend(store.held_jobs().await?);
     }
     if survey.cycles {
@@ -219,19 +219,19 @@ fn of_stalls(stalls: &Stalls) -> Option<Concern> {
     Some(Concern::new(ConcernKind::StalledWaits, "waits and groups", details))
 }
 
-fn of_old_snapshots(holders: &[OldSnapshot], limits: &AlertLimits) -> Vec<Concern> {
+fn of_old_snapshots(snapshots: &[OldSnapshot], limits: &AlertLimits) -> Vec<Concern> {
     let limit = Duration::from_secs(u64::try_from(limits.held_max_s).unwrap_or(0));
-    let long = holders.iter().filter(|holder| holder.has_lasted(limit));
+    let long = snapshots.iter().filter(|snapshot| snapshot.has_lasted(limit));
 
-    long.map(|holder| {
-        let known = [holder.application.as_str(), holder.detail.as_str()];
+    long.map(|snapshot| {
+        let known = [snapshot.application.as_str(), snapshot.detail.as_str()];
         let who: Vec<&str> = known.into_iter().filter(|text| !text.is_empty()).collect();
         let details = json!({
             "who": who.join(", "),
-            "held_ms": holder.held_ms,
-            "transactions": holder.transactions,
+            "held_ms": snapshot.held_ms,
+            "transactions": snapshot.transactions,
         });
-        let about = format!("{} {}", holder.kind, holder.name);
+        let about = format!("{} {}", snapshot.kind, snapshot.name);
         Concern::new(ConcernKind::HeldSnapshot, &about, details)
     })
     .collect()

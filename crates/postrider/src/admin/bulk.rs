@@ -118,7 +118,7 @@ impl Admin {
         let done = self.in_chunks(action, false, selection, progress).await?;
         self.store.measure_backlogs_unattended().await;
 
-        // A resumed action notifies even if it changed nothing, because the interrupted run may
+        // A resumed action notifies even if it changed nothing, because the interrupted pass may
         // have made jobs due without notifying the workers.
         let may_be_due = done.jobs > 0 || selection.after.is_some();
         if may_be_due && matches!(action, BulkAction::Retry | BulkAction::Move { .. }) {

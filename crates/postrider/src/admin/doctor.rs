@@ -105,7 +105,7 @@ pub struct Report {
 /// The doctor's warning thresholds.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// How long a snapshot may stay open; zero reports every holder. Defaults to 5 minutes.
+    /// How long a snapshot may stay open; zero reports every open one. Defaults to 5 minutes.
     pub held: Duration,
 }
 
@@ -246,8 +246,8 @@ async fn run_checks(examination: Examination<'_>) -> Result<Vec<Finding>, Error>
         findings.push(connection::plans(&database, &client, schema).await?);
     }
     findings.extend(server::limits(&connections, &info.role));
-    let holders = store.horizon_holders().await?;
-    findings.extend(server::horizon(&holders, limits.held, info.sees_all_sessions));
+    let snapshots = store.old_snapshots().await?;
+    findings.extend(server::horizon(&snapshots, limits.held, info.sees_all_sessions));
     findings.push(server::visibility(&info));
 
     findings.extend(check_schema(&client, &store, &info.role, keys).await?);

@@ -155,7 +155,7 @@ impl Endpoints {
         self.create_from(&new_values(tenant, settings, signing, secret), None).await
     }
 
-    /// Creates an endpoint from a plan file. `file` holds the name of the file and the endpoint's
+    /// Creates an endpoint from a plan file. `file` has the name of the file and the endpoint's
     /// name within it, by which a later apply finds the endpoint.
     ///
     /// # Errors

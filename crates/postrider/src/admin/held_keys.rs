@@ -254,7 +254,7 @@ impl Admin {
         let lane = self.lane(key).await?;
         let held = self.store.held_lane(lane).await?;
         let Some(held) = held else {
-            // Older versions paused keys of any length, and those can still be released.
+            // Older releases paused keys of any length, and those can still be released.
             key.check()?;
             return Err(self.not_held(key).await?);
         };

@@ -141,7 +141,7 @@ impl Incoming {
                 Err(error) => error,
             };
 
-            // `jsonb` cannot hold huge numbers or deep nesting, and may print far longer than the
+            // `jsonb` cannot store huge numbers or deep nesting, and may print far longer than the
             // body was. After such an error, the event is recorded with only the body's bytes.
             let is_about_json = error.sqlstate().is_some_and(|code| {
                 code.starts_with("22") || code.starts_with("54") || code == "PR003"

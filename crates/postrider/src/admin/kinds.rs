@@ -19,7 +19,7 @@ pub enum KindDeclared {
     Declared,
     /// An identical declaration already exists.
     Unchanged,
-    /// The given higher version is already declared; nothing was changed.
+    /// The given higher version of the kind is already declared; nothing was changed.
     NewerStands(i32),
 }
 

@@ -27,7 +27,7 @@ pub struct Overview {
     pub poisoned: Count,
     /// The engine processes, including the ones that recently died or were lost.
     pub processes: Vec<Process>,
-    /// Up to five holders of the vacuum horizon, oldest first.
+    /// Up to five old snapshots that block vacuum, oldest first.
     pub holders: Vec<VacuumHolder>,
 }
 
@@ -37,7 +37,7 @@ pub struct Overview {
 pub struct Process {
     /// The name; defaults to the host and process id.
     pub name: String,
-    /// The Postrider version that the process runs.
+    /// The release of Postrider that the process runs.
     pub version: String,
     /// Whether it fans events out.
     pub runs_relay: bool,
@@ -85,8 +85,8 @@ pub struct VacuumHolder {
 }
 
 impl From<OldSnapshot> for VacuumHolder {
-    fn from(holder: OldSnapshot) -> Self {
-        let OldSnapshot { kind, name, application, detail, transactions, held_ms, .. } = holder;
+    fn from(snapshot: OldSnapshot) -> Self {
+        let OldSnapshot { kind, name, application, detail, transactions, held_ms, .. } = snapshot;
         Self { kind, name, application, detail, transactions, held_ms }
     }
 }
@@ -112,7 +112,7 @@ impl Admin {
     pub async fn overview(&self) -> Result<Overview, Error> {
         let backlog = self.store.backlog().await?;
         let processes = self.store.sessions().await?.into_iter().map(Into::into).collect();
-        let holders = self.store.horizon_holders().await?.into_iter().map(Into::into).collect();
+        let holders = self.store.old_snapshots().await?.into_iter().map(Into::into).collect();
         Ok(Overview {
             at: self.store.now().await?,
             owed: backlog.owed,

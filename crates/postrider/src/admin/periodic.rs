@@ -153,7 +153,7 @@ impl Admin {
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn run_periodic(&self, name: &str) -> Result<PeriodicRun, Error> {
         let store = self.acting_on_periodic("periodic.run", name);
-        self.finish_run(store.run_periodic(name).await?).await
+        self.finish_enqueue(store.run_periodic(name).await?).await
     }
 
     /// Enqueues a job like [`Admin::run_periodic`], with an idempotency key: repeating the request
@@ -167,11 +167,12 @@ impl Admin {
         key: &RequestKey,
     ) -> Result<PeriodicRun, Error> {
         let store = self.acting_on_periodic("periodic.run", name);
-        self.finish_run(store.run_periodic_once(name, key).await?).await
+        self.finish_enqueue(store.run_periodic_once(name, key).await?).await
     }
 
-    /// Converts the result of a manual run, and notifies the workers if a job was enqueued.
-    async fn finish_run(&self, ran: Option<Option<i64>>) -> Result<PeriodicRun, Error> {
+    /// Converts the result of an enqueue outside the schedule, and notifies the workers if a job
+    /// was enqueued.
+    async fn finish_enqueue(&self, ran: Option<Option<i64>>) -> Result<PeriodicRun, Error> {
         Ok(match ran {
             None => PeriodicRun::NotFound,
             Some(None) => PeriodicRun::KindGone,

@@ -1,4 +1,4 @@
-//! Replays: send past events to a subscription, and follow, pause or cancel that work.
+//! Replays: send past events to a subscription, and inspect, pause or cancel that work.
 //!
 //! Starting a replay only stores it. Any engine with a relay then does the work.
 

@@ -113,7 +113,7 @@ impl Admin {
         store.put_retention(glob, retention_ms, RULES_MAX).await?.ok_or_else(too_many_rules)
     }
 
-    /// Deletes a rule, so that its types follow another rule or the default.
+    /// Deletes a rule, so that another rule or the default applies to its types.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] if no rule has this glob, [`ErrorKind::Invalid`] for the default.

@@ -1,4 +1,4 @@
-//! Timers: jobs that follow a column of a table.
+//! Timers: jobs that track a column of a table.
 
 use super::Admin;
 use super::watches::PAUSE;

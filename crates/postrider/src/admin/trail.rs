@@ -1,4 +1,4 @@
-//! Follows an event to every subscription and endpoint.
+//! Traces an event to every subscription and endpoint.
 //!
 //! A fan-out records only the jobs that it creates. The reason for a missing job is reconstructed
 //! on demand from the history of settings, so explaining costs the fan-out nothing.

@@ -1,4 +1,4 @@
-//! The versions of the code that unfinished jobs depend on, and the jobs that a change has stopped.
+//! The workflow versions that unfinished jobs depend on, and the jobs that a change has stopped.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,9 @@ use crate::store::{HeldJobs, StoredSubscription};
 use crate::{Error, ErrorKind};
 
 impl Admin {
-    /// Counts the unfinished jobs with steps by their versions, for one kind or subscription or for
-    /// all that have such jobs. It reads every unfinished job, a chunk at a time.
+    /// Counts the unfinished jobs with steps by their workflow versions, for one kind or
+    /// subscription or for all that have such jobs. It reads every unfinished job, a chunk at a
+    /// time.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] if nothing has that name.

@@ -82,7 +82,7 @@ impl WaitingPulls {
     /// found no job of the subscription.
     async fn idle_until(&self, store: &Store, name: &str) -> Option<Instant> {
         let (id, _) = self.last_seen(name)?;
-        // A poll on a silent connection must not hold up the other pulls.
+        // A poll on a silent connection must not delay the other pulls.
         let mut poll = timeout(POLL_INTERVAL, self.poll.lock()).await.ok()?;
 
         if poll.next_at.is_none_or(|at| at <= Instant::now()) {

@@ -18,7 +18,7 @@ pub struct WorkerInfo {
     pub name: String,
     /// The machine. For a pull worker or an older engine, it is the name's part before a colon.
     pub host: Option<String>,
-    /// The engine's Postrider version, or the package that a pull worker names.
+    /// The engine's release of Postrider, or the package that a pull worker names.
     pub version: Option<String>,
     /// How it receives its jobs.
     pub transport: WorkerTransport,

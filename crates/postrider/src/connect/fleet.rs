@@ -27,7 +27,7 @@ const CITUS_NODES: &str = include_str!("../../sql/session/citus_nodes.sql");
 const COLUMNS: [&str; 5] = ["name", "url", "host", "port", "dbname"];
 const COLUMNS_HINT: &str = "return `name`, and either `url` or some of `host`, `port` and `dbname`";
 
-/// Many databases that are served and operated as one. Each holds a whole Postrider.
+/// Many databases that are served and operated as one. Each contains a whole Postrider.
 ///
 /// ```no_run
 /// # async fn example(main: postrider::Database) -> Result<(), postrider::Error> {

@@ -186,9 +186,9 @@ impl EngineBuilder {
         self
     }
 
-    /// Lets this engine go on with a job that a higher version of its handler has continued, once
-    /// no worker with that version runs any more. Otherwise such a job is held. Its runs are still
-    /// checked against its stored steps.
+    /// Lets this engine go on with a job that a higher workflow version of its handler has
+    /// continued, once no worker with that version runs any more. Otherwise such a job is held. Its
+    /// runs are still checked against its stored steps.
     ///
     /// The default is off, unless the variable `POSTRIDER_CONTINUE_AFTER_ROLLBACK` is `1` or
     /// `true`.

@@ -21,5 +21,5 @@ pub(super) use dispatcher::{Dispatcher, Dispatchers, JobWithSlot, Room};
 pub(super) use handover::Handover;
 pub(super) use isolation::{CRASHES_TO_ISOLATE, Isolation, Occupant};
 pub(super) use leases::SessionLeases;
-pub(super) use permits::{PERMIT_WAIT, Permits, ProcessLimits};
+pub(super) use permits::{Permits, ProcessLimits, wait_for_permit};
 pub(super) use scheduler::Scheduler;

@@ -14,6 +14,9 @@
 //!
 //! A pipelined subscription to a sink has no dispatcher. It is a [`stream`], whose owner gets its
 //! jobs and writes their ends itself.
+//!
+//! The steps of workflows are in [`checkpoints`]. The supervisor knows of them only through
+//! [`step_seam`].
 
 #[cfg(feature = "webhook")]
 pub(super) mod alert;
@@ -34,6 +37,7 @@ mod handler_span;
 mod job;
 mod lease_guard;
 mod log_writer;
+mod outgoing;
 mod overlaps;
 mod payload;
 pub(super) mod pipe;
@@ -41,13 +45,14 @@ pub(super) mod pull;
 mod race;
 pub(super) mod rehearsal;
 mod run_end;
-mod runs;
 mod serial;
+mod series;
 mod sink;
 mod sink_threads;
 mod sinks;
 mod sql;
 mod step_calls;
+mod step_seam;
 mod steps;
 mod stop;
 mod stream;

@@ -171,7 +171,7 @@ impl Poll {
         let holds = |condition: &str| polled.conditions.iter().any(|found| found == condition);
         for one in loops {
             let has_news = match one {
-                // The watermark follows the numbers, also those of rollbacks and of other relays.
+                // The watermark tracks the numbers, also those of rollbacks and of other relays.
                 Loop::Relay => {
                     self.newest_seq.replace(polled.newest_seq) != Some(polled.newest_seq)
                 }

@@ -36,9 +36,9 @@ use crate::jitter::jittered;
 use crate::store::{Fanned, OwedScan, Store};
 use crate::{Database, Error, EventType};
 
-/// The interval for a follower that was not asked for help. The leader finds the events anyway, and
-/// a follower's scans cost the writers just as much.
-const PACE_FOLLOWER: Duration = Duration::from_millis(200);
+/// The interval for a helper that was not asked for help. The leader finds the events anyway, and
+/// a helper's scans cost the writers just as much.
+const PACE_HELPER: Duration = Duration::from_millis(200);
 /// The most notifications that the relay answers without a scan, which also moves the watermark.
 const UNSCANNED_MAX: u32 = 100;
 /// The minimum interval between requests for help from other relays.
@@ -298,7 +298,7 @@ impl Relay {
         let Some(until) = self.pace.take_rest() else { return };
         tokio::time::sleep_until(until).await;
         if self.signals.wakes.is_listening() && !self.wake_lock.try_lead().await {
-            let _ = tokio::time::timeout(PACE_FOLLOWER, self.signals.wakes.relay.notified()).await;
+            let _ = tokio::time::timeout(PACE_HELPER, self.signals.wakes.relay.notified()).await;
         }
     }
 
@@ -363,7 +363,7 @@ impl Relay {
         self.batched_for = next(fanned.has_batched, self.batched_for);
     }
 
-    /// Paces the next pass and logs this one. After a full pass, asks the followers for help.
+    /// Paces the next pass and logs this one. After a full pass, wakes the helpers.
     async fn conclude_pass(&mut self, fanned: &Fanned, started: Instant) -> Result<(), Error> {
         let is_full = fanned.events >= i64::from(self.config.events_max);
         self.pace.note_pass(started, fanned.events + fanned.deferred, is_full);
@@ -440,7 +440,7 @@ impl Relay {
         self.store.declare_missing(types).await
     }
 
-    /// Wakes the followers to help with a backlog.
+    /// Wakes the helpers, so that they take a share of a backlog.
     async fn ask_for_help(&mut self) -> Result<(), Error> {
         if self.last_help.elapsed() < HELP_EVERY || !self.config.uses_sessions {
             return Ok(());

@@ -14,7 +14,7 @@ mod unreached;
 mod write;
 
 pub(super) use decisions::Decisions;
-pub(super) use end::{AttemptEnd, AttemptResult, ClaimTerms, JobResources, RunId, SlotAction};
+pub(super) use end::{AttemptEnd, AttemptResult, ClaimTerms, JobResources, SeriesId, SlotAction};
 pub(super) use neighbours::neighbours_report;
 pub(super) use rule::{Outage, not_stored};
 pub(super) use settler::Settler;

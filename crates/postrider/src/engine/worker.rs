@@ -84,11 +84,11 @@ impl Worker {
 
             // A handler may have enqueued the next job. If nothing announces that, its end is the
             // best time to look.
-            let follows_settles =
+            let wakes_on_settle =
                 self.scheduler.lacks_slots() || !signals.wakes.are_jobs_announced();
             tokio::select! {
                 () = signals.wakes.work.notified() => {}
-                () = signals.wakes.slots.notified(), if follows_settles => {}
+                () = signals.wakes.slots.notified(), if wakes_on_settle => {}
                 () = tokio::time::sleep(wait) => {}
                 () = status.until(|status| status.phase != Phase::Working) => {}
             }
@@ -132,9 +132,9 @@ impl Worker {
             (false, false) => poll,
         };
 
-        let followed =
-            self.sinks.follow(&mut self.dispatchers, self.scheduler.queues(), every).await;
-        let may_differ = has_changed || !matches!(followed, Ok(false));
+        let refreshed =
+            self.sinks.refresh(&mut self.dispatchers, self.scheduler.queues(), every).await;
+        let may_differ = has_changed || !matches!(refreshed, Ok(false));
         if may_differ {
             self.scheduler.invalidate();
             self.scheduler.set_streams(self.owner.owned());
@@ -150,7 +150,7 @@ impl Worker {
         if may_differ {
             self.owner.reconsider();
         }
-        followed.and(again_in)
+        refreshed.and(again_in)
     }
 
     /// Lets attempts finish within `limit`, and then asks the rest to stop.
@@ -166,7 +166,8 @@ impl Worker {
         if tokio::time::timeout(limit, running.closed()).await.is_err() {
             let jobs = running.receiver_count();
             if self.is_single_run {
-                // No attempt is used, so a job that outlasts every run would never be noticed.
+                // No attempt is used, so a job that outlasts every single run would never be
+                // noticed.
                 tracing::warn!(
                     jobs,
                     "jobs had not finished at the end of this run, and start again in the next; \

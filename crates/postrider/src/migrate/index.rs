@@ -1,12 +1,12 @@
 //! Builds a migration's indexes concurrently, one partition at a time, outside any transaction and
 //! without the migration lock.
 //!
-//! After a failure, finished indexes stay, and the next run rebuilds any that were left invalid. A
-//! lock that blocks writers is awaited for at most 100 ms and never held during a build.
+//! After a failure, finished indexes stay, and the next `migrate` rebuilds any that were left
+//! invalid. A lock that blocks writers is awaited for at most 100 ms and never held during a build.
 
 use std::time::Duration;
 
-use super::run::Run;
+use super::run::Migrator;
 use crate::{Error, Schema};
 
 /// The estimated indexing speed on a busy machine.
@@ -38,7 +38,7 @@ impl Index<'_> {
     }
 }
 
-impl<F: FnMut(&str) + Send> Run<'_, F> {
+impl<F: FnMut(&str) + Send> Migrator<'_, F> {
     /// Builds the missing parts of an index, after reporting a time estimate.
     pub(super) async fn build(&mut self, index: &Index<'_>) -> Result<(), Error> {
         let next = index.render(include_str!("../../sql/migrate/index_next.sql"), self.schema);

@@ -1,6 +1,6 @@
 //! Refuses to migrate while an engine runs that cannot work on the migrated schema.
 //!
-//! A run checks before its first migration, so that it changes nothing. It checks again within
+//! `migrate` checks before its first migration, so that it changes nothing. It checks again within
 //! each migration that locks out a release, which has locked `session` by then and rejects that
 //! release's engines from then on.
 

@@ -1,4 +1,4 @@
-//! Predicts the steps of a migration run, with their locks and durations. Changes nothing.
+//! Predicts the steps of `migrate`, with their locks and durations. Changes nothing.
 
 use std::collections::HashMap;
 
@@ -21,9 +21,9 @@ const CATALOG_MS: i64 = 100;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Plan {
-    /// The schema's version; 0 if Postrider is not installed.
+    /// The schema version; 0 if Postrider is not installed.
     pub from_version: i32,
-    /// The version of this program.
+    /// The schema version of this program.
     pub to_version: i32,
     /// The steps in order; none if the schema is up to date.
     pub steps: Vec<Step>,
@@ -48,7 +48,7 @@ pub struct Step {
     pub estimated_ms: i64,
 }
 
-/// Returns the steps that would bring `schema` to this program's version.
+/// Returns the steps that would bring `schema` to this program's schema version.
 ///
 /// # Errors
 /// [`crate::ErrorKind::Schema`] when the schema needs a newer program, or any error of [`status`].

@@ -1,7 +1,7 @@
 //! Migrations as plain SQL, for other migration tools.
 //!
-//! Each statement is self-contained and checks the version first, so the script can be rerun after
-//! a failure and the tool may put transaction boundaries anywhere.
+//! Each statement is self-contained and checks the schema version first, so the script can be rerun
+//! after a failure and the tool may put transaction boundaries anywhere.
 
 use super::{
     FUNCTIONS_REVISION, LockMode, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions, locks,
@@ -11,18 +11,18 @@ use crate::sql::calls::{Call, MigrateGrants};
 use crate::{Error, Invalid, Schema};
 
 /// Renders all migrations as plain SQL, for your own migration tool. The script upgrades a schema
-/// of any version to this program's, in one transaction or several, and is idempotent. Unlike
-/// [`apply`](super::apply), it blocks a table while it builds an index on it.
+/// of any schema version to this program's, in one transaction or several, and is idempotent.
+/// Unlike [`apply`](super::apply), it blocks a table while it builds an index on it.
 #[must_use]
 pub fn print(schema: &Schema) -> String {
     script(schema, 0)
 }
 
-/// Renders the migrations after version `from`, like [`print()`]. The script fails on an older
-/// schema without migrating it.
+/// Renders the migrations after schema version `from`, like [`print()`]. The script fails on an
+/// older schema without migrating it.
 ///
 /// # Errors
-/// [`crate::ErrorKind::Invalid`] for a version that this program does not know.
+/// [`crate::ErrorKind::Invalid`] for a schema version that this program does not know.
 pub fn print_from(schema: &Schema, from: i32) -> Result<String, Error> {
     if !(0..=version()).contains(&from) {
         return Err(Invalid::new("from", format!("must be between 0 and {}", version())).into());
@@ -83,7 +83,8 @@ fn text_of(migration: &Migration<'_>, schema: &Schema) -> String {
     text + &record_applied(migration, schema)
 }
 
-/// Renders a statement that runs `text` if the condition `is_missing` holds for the version `v`.
+/// Renders a statement that runs `text` if the condition `is_missing` holds for the schema version
+/// `v`.
 fn guarded(schema: &Schema, what: &str, is_missing: &str, text: &str) -> String {
     let template = include_str!("../../sql/migrate/print_step.sql");
     statement(schema, template, text, &[("{what}", what), ("{is_missing}", is_missing)])

@@ -66,8 +66,8 @@ impl Work<'_> {
     }
 }
 
-/// The state of one migration run.
-pub(super) struct Run<'a, F> {
+/// The state of one call of `migrate`.
+pub(super) struct Migrator<'a, F> {
     pub(super) client: &'a mut Client,
     pub(super) schema: &'a Schema,
     settings: Settings,
@@ -83,41 +83,42 @@ pub(crate) async fn apply(
     timeout: Duration,
     progress: impl FnMut(&str) + Send,
 ) -> Result<Vec<String>, Error> {
-    let mut run = Run::new(client, schema, timeout, progress).await?;
+    let mut migrator = Migrator::new(client, schema, timeout, progress).await?;
 
     let last = migrations.last().map_or(0, |migration| migration.version);
-    run.with_retries(Work::Begin, last).await?;
-    let found = run.query(&schema.render(&version_query(last)), &[]).await?;
+    migrator.with_retries(Work::Begin, last).await?;
+    let found = migrator.query(&schema.render(&version_query(last)), &[]).await?;
     let found: i32 = found.first().map_or(Ok(0), |row| row.try_get("version"))?;
-    if let Some(refusal) = older_engines::refusal(&*run.client, schema, found).await? {
+    if let Some(refusal) = older_engines::refusal(&*migrator.client, schema, found).await? {
         return Err(refusal);
     }
 
     let mut applied = Vec::new();
-    // A concurrent run may apply a migration first, so each transaction checks the version again.
+    // Another process may apply a migration first, so each transaction checks the schema version
+    // again.
     for migration in migrations.iter().filter(|migration| migration.version > found) {
         for index in migration.indexes {
-            run.build(index).await?;
+            migrator.build(index).await?;
         }
-        if run.with_retries(Work::Migration(migration), last).await? {
+        if migrator.with_retries(Work::Migration(migration), last).await? {
             applied.push(format!("{:04}_{}", migration.version, migration.name));
         }
     }
 
-    if run.with_retries(Work::Functions, last).await? {
+    if migrator.with_retries(Work::Functions, last).await? {
         applied.push(format!("functions, revision {FUNCTIONS_REVISION}"));
         // Creates the partitions one day at a time, so that no lock is held for long. An engine
         // creates any that are skipped.
         for days_ahead in 0..=PARTITION_DAYS_AHEAD {
-            run.query(&partitions(schema, days_ahead), &[]).await?;
+            migrator.query(&partitions(schema, days_ahead), &[]).await?;
         }
     }
 
     if !applied.is_empty() {
-        run.grant().await?;
+        migrator.grant().await?;
     }
 
-    run.with_retries(Work::Repair, last).await?;
+    migrator.with_retries(Work::Repair, last).await?;
     Ok(applied)
 }
 
@@ -129,8 +130,8 @@ where
     Ok(only_row(client, &text).await?.try_get("version")?)
 }
 
-impl<'a, F: FnMut(&str) + Send> Run<'a, F> {
-    /// Starts a run that waits up to `timeout` for each lock.
+impl<'a, F: FnMut(&str) + Send> Migrator<'a, F> {
+    /// Returns a migrator that waits up to `timeout` for each lock.
     pub(super) async fn new(
         client: &'a mut Client,
         schema: &'a Schema,
@@ -147,7 +148,7 @@ impl<'a, F: FnMut(&str) + Send> Run<'a, F> {
     }
 
     /// Grants the roles that run engines, serve, record or consume the privileges that are new in
-    /// this version.
+    /// this schema version.
     async fn grant(&mut self) -> Result<(), Error> {
         let query = self.schema.render(Call::from(MigrateGrants).template());
         for row in self.query(&query, &[]).await? {
@@ -193,7 +194,7 @@ impl<'a, F: FnMut(&str) + Send> Run<'a, F> {
     }
 
     /// Runs `work` in a transaction, retrying on lock conflicts. Returns whether there was anything
-    /// to do. Rejects a schema newer than version `last`.
+    /// to do. Rejects a schema newer than schema version `last`.
     async fn with_retries(&mut self, work: Work<'_>, last: i32) -> Result<bool, Error> {
         let started = Instant::now();
         let mut wait = RETRY_DELAY;
@@ -277,7 +278,7 @@ impl<'a, F: FnMut(&str) + Send> Run<'a, F> {
 
         transaction.batch_execute(&text).await.map_err(|error| work.failure(error.into()))?;
 
-        // An older engine may have started since the run's first check.
+        // An older engine may have started since the first check.
         if let Work::Migration(migration) = work
             && LOCK_OUTS.contains(&migration.version)
             && let Some(refusal) =

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio_postgres::{Client, Row};
 
 use super::Index;
-use super::run::Run;
+use super::run::Migrator;
 use crate::{Error, ErrorKind, Schema};
 
 const OF_EVENTS: Index<'static> =
@@ -33,19 +33,23 @@ pub async fn set_subject_index(
     progress: impl FnMut(&str) + Send,
 ) -> Result<(), Error> {
     super::require_current(client, schema).await?;
-    let mut run = Run::new(client, schema, timeout, progress).await?;
+    let mut migrator = Migrator::new(client, schema, timeout, progress).await?;
 
-    if !run.subject_index_state().await?.try_get::<_, bool>("is_owner")? {
+    if !migrator.subject_index_state().await?.try_get::<_, bool>("is_owner")? {
         let message = "only the schema's owner may change the index by subject";
         return Err(Error::new(ErrorKind::Database, message)
             .with_hint("connect as the role that runs `postrider migrate`"));
     }
 
-    let done = if is_on { run.build_subject_index().await } else { run.drop_subject_index().await };
+    let done = if is_on {
+        migrator.build_subject_index().await
+    } else {
+        migrator.drop_subject_index().await
+    };
     done.map_err(|error| error.with_hint("run the same command again; progress so far is kept"))
 }
 
-impl<F: FnMut(&str) + Send> Run<'_, F> {
+impl<F: FnMut(&str) + Send> Migrator<'_, F> {
     async fn subject_index_state(&mut self) -> Result<Row, Error> {
         let text = self.schema.render(include_str!("../../sql/migrate/subject_index_state.sql"));
         let row = self.query(&text, &[]).await?.pop();

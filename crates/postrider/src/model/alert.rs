@@ -26,7 +26,7 @@ pub enum AlertCause {
     DisabledEndpoint,
     /// A webhook endpoint keeps failing and will be disabled, or a sink is unreachable.
     FailingEndpoint,
-    /// A session, slot or standby holds vacuum back.
+    /// A session, slot or standby has an old snapshot, which blocks vacuum.
     HeldSnapshot,
     /// The server's notification queue is filling up.
     NotificationQueue,
@@ -128,7 +128,7 @@ pub struct AlertLimits {
     /// The number of discarded jobs allowed per subscription or job kind, 0 to 10,000. Defaults to
     /// 0.
     pub discarded_max: i32,
-    /// How long a snapshot may hold vacuum back, in seconds. Defaults to 300.
+    /// How long a snapshot may block vacuum, in seconds. Defaults to 300.
     pub held_max_s: i32,
     /// How full the server's notification queue may be, 0 to 100 percent. Defaults to 25.
     pub notifications_max_percent: i32,

@@ -40,7 +40,7 @@ pub enum ConcernKind {
     StalledAdoption,
     /// A subscription or kind has due jobs that no process handles or pulls.
     UnhandledJobs,
-    /// A job that failed permanently holds up the later jobs of its key.
+    /// A job that failed permanently blocks the later jobs of its key.
     HeldKeys,
     /// A subscription or kind has jobs that failed and were discarded.
     DiscardedJobs,
@@ -56,7 +56,7 @@ pub enum ConcernKind {
     UnmeasuredBacklog,
     /// An erasure was started, and nobody is continuing it.
     UnfinishedErasure,
-    /// A session, slot or standby holds vacuum back.
+    /// A session, slot or standby has an old snapshot, which blocks vacuum.
     HeldSnapshot,
     /// Many events are kept past their retention.
     PinnedEvents,
@@ -76,7 +76,8 @@ pub enum ConcernKind {
     UnfinishedMove,
     /// Parents wait for children that are in order behind each other.
     WaitCycle,
-    /// Jobs are held, because their code differs from their records or has a lower version.
+    /// Jobs are held, because their code differs from their records or has a lower workflow
+    /// version.
     HeldJobs,
 }
 

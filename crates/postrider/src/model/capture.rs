@@ -21,7 +21,7 @@ pub(crate) enum Fault {
     ChangedFirst,
     /// A new column has the name under which events still report a renamed one.
     NameReused,
-    /// A column in a template is gone, or that of a timer is gone or holds no time.
+    /// A column in a template is gone, or that of a timer is gone or contains no time.
     ColumnLost,
     /// One of the columns that a watch lists is gone.
     Dropped,
@@ -30,7 +30,7 @@ pub(crate) enum Fault {
     /// Events use the old name of a column.
     Renamed,
     /// The table has gained columns since an older program watched all that it had.
-    NotFollowed,
+    NotTracked,
     /// The job kind of a timer was deleted, and with it its jobs.
     KindDeleted,
     /// A newer program's functions found something that this one has no words for.
@@ -50,7 +50,7 @@ postrider_core::names!(Fault {
     Dropped = "dropped",
     Nullable = "nullable",
     Renamed = "renamed",
-    NotFollowed = "not_followed",
+    NotTracked = "not_followed",
     KindDeleted = "kind_deleted",
     Unknown = "unknown",
 });
@@ -68,7 +68,7 @@ impl Fault {
     /// Returns whether some writes record no event, or an incomplete one.
     pub(crate) fn loses_changes(self) -> bool {
         let is_mild = matches!(self, Self::Dropped | Self::Nullable | Self::Renamed);
-        !is_mild && !matches!(self, Self::Gone | Self::NotFollowed)
+        !is_mild && !matches!(self, Self::Gone | Self::NotTracked)
     }
 
     /// Describes the fault. `detail` names the table, role, triggers or columns concerned.
@@ -91,7 +91,7 @@ impl Fault {
             Self::Dropped => format!("watched columns have been dropped: {detail}"),
             Self::Nullable => format!("a template uses a column that is now nullable: {detail}"),
             Self::Renamed => format!("events still use old column names: {detail}"),
-            Self::NotFollowed => format!("columns that were added later are not watched: {detail}"),
+            Self::NotTracked => format!("columns that were added later are not watched: {detail}"),
             Self::KindDeleted => format!("the job kind {detail} was deleted"),
             Self::Unknown => "a newer program's `postrider doctor` gives the reason".to_owned(),
         }

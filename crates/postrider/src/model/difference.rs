@@ -20,7 +20,7 @@ pub enum DifferenceKind {
     OtherChildren,
     /// It goes on after steps whose transaction was not committed.
     UncommittedSteps,
-    /// Its code has a lower version than that of an earlier run.
+    /// Its code has a lower workflow version than that of an earlier run.
     LowerVersion,
 }
 
@@ -52,9 +52,9 @@ pub struct Difference {
     /// The step with which the run goes on, unless it completes the job.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instead: Option<String>,
-    /// The version of the run's code.
+    /// The workflow version of the run's code.
     pub version: i32,
-    /// The highest version that has run the job, if the run's is lower.
+    /// The highest workflow version that has run the job, if the run's is lower.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub needed_version: Option<i32>,
     /// When it was first found.
@@ -128,7 +128,7 @@ pub(crate) fn names(steps: &[String]) -> String {
     }
 }
 
-/// The versions of the code that has run a job with steps.
+/// The workflow versions of the code that has run a job with steps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Versions {
     pub(crate) first: i32,
@@ -160,13 +160,14 @@ pub(crate) struct RecordChanges {
     pub(crate) warnings: Vec<Difference>,
 }
 
-/// The unfinished jobs with steps, and the workers, of one version of a kind or subscription.
+/// The unfinished jobs with steps, and the workers, of one workflow version of a kind or
+/// subscription.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct VersionInUse {
     /// The name of the kind or subscription.
     pub name: String,
-    /// The version.
+    /// The workflow version.
     pub version: i32,
     /// The jobs that this version began.
     pub begun: i64,

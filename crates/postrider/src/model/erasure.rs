@@ -100,7 +100,7 @@ pub struct Erased {
     pub counts: ErasureCounts,
     /// If work remains, repeat the request with this value as `after`.
     pub next: Option<String>,
-    /// The running job or the lock that holds up the remaining work, if any.
+    /// The running job or the lock that blocks the remaining work, if any.
     pub waits_for: Option<String>,
     /// The id of the receipt in the audit log, once an erasure is complete.
     pub receipt: Option<i64>,

@@ -57,7 +57,7 @@ impl PeriodicInfo {
     #[doc(hidden)]
     #[must_use]
     pub fn values(&self) -> Values {
-        // The arguments may contain numbers that a `Value` cannot hold.
+        // The arguments may contain numbers that a `Value` cannot represent.
         let rest = Self { arguments: Box::default(), ..self.clone() };
         let mut values = Values::of(&PERIODIC, &serde_json::json!(rest));
         values.set("arguments", self.arguments.get());
@@ -78,7 +78,7 @@ pub enum PeriodicDeclared {
     Declared,
     /// An identical declaration already exists.
     Unchanged,
-    /// The given higher version is already declared; nothing was changed.
+    /// The given higher version of the periodic job is already declared; nothing was changed.
     NewerStands(i32),
 }
 

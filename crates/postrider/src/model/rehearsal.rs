@@ -17,7 +17,7 @@ pub enum Forecast {
     /// It differs from its record, so a strict worker would hold it. Or it waits for other events
     /// than the code does, and so would not be woken by those.
     Differs,
-    /// A higher version has run it, so every worker with this code would hold it.
+    /// A higher workflow version has run it, so every worker with this code would hold it.
     NeedsHigherVersion,
     /// Its handler fails before the next step, cannot read its arguments, or is gone.
     Fails,
@@ -88,7 +88,7 @@ pub struct Rehearsal {
 }
 
 impl Rehearsal {
-    /// Whether no job would differ, fail, or need a higher version.
+    /// Whether no job would differ, fail, or need a higher workflow version.
     #[must_use]
     pub fn is_safe(&self) -> bool {
         self.affected == 0

@@ -54,7 +54,7 @@ impl FormerNames {
         }
     }
 
-    /// Returns the current name of a periodic job, which follows that of its kind if it has one of
+    /// Returns the current name of a periodic job, which tracks that of its kind if it has one of
     /// the kind's names.
     pub(crate) fn of_periodic<'a>(&'a self, name: &'a str, kind: &'a str) -> &'a str {
         let current = self.current(name);

@@ -26,7 +26,7 @@ pub struct Retention {
     pub warnings: Vec<String>,
 }
 
-/// How long the events of some types are kept. A type follows the rule that names it exactly, else
+/// How long the events of some types are kept. A type gets the rule that names it exactly, else
 /// the matching rule with the longest retention, else the default.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -36,7 +36,7 @@ pub struct RetentionRule {
     pub glob: Glob,
     /// How long the events are kept, in milliseconds.
     pub retention_ms: i64,
-    /// The number of declared types that follow this rule.
+    /// The number of declared types to which this rule applies.
     pub types: i64,
     /// The estimated number of their events per day.
     pub events_per_day: i64,
@@ -94,7 +94,7 @@ impl RetentionRule {
     }
 }
 
-/// The rule that a type follows. Must agree with the SQL function `retention_of`.
+/// The rule that applies to a type. Must agree with the SQL function `retention_of`.
 pub(crate) fn rule_of<'a>(
     rules: &'a mut [RetentionRule],
     name: &TypeName,

@@ -6,9 +6,9 @@
 //! start there, minus [`SLACK`] for fan-outs that commit out of order.
 //!
 //! Lanes use two such bounds: the *turn* of the last lane served, which is when it became the next
-//! in line, and the due time of the last *call* drained, which is a row that announces a lane's
+//! in line, and the due time of the last *wake-up* drained, which is a row that announces a lane's
 //! job. Turns only move forward, because a lane that was full goes behind the waiting lanes and a
-//! lane that is called late gets its turn at the bound.
+//! lane that is woken late gets its turn at the bound.
 //!
 //! A bound can hide a job that committed late or was resumed, so a full scan follows within ten
 //! times the duration of the last full scan (50 ms to 10 s). After a bounded claim that left
@@ -26,7 +26,7 @@ use super::duration::pause_after;
 
 /// The positions of the two lane bounds, which use a separate [`Bounds`].
 pub(crate) const TURN: i16 = 1;
-pub(crate) const CALL: i16 = 2;
+pub(crate) const WAKE_UP: i16 = 2;
 
 /// Priorities are numbered from 1 to this.
 const PRIORITIES: usize = 4;
@@ -111,7 +111,7 @@ impl Bounds {
         let Some((priority, reached)) = reached else { return };
         let index = usize::try_from(priority).unwrap_or(0).wrapping_sub(1);
         let Some(bound) = self.from.get_mut(index) else { return };
-        // A full scan may lower the bound: more jobs can follow the job that it found.
+        // A full scan may lower the bound: more jobs can come after the job that it found.
         *bound = if was_full { reached } else { reached.max(*bound) };
     }
 
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_full_scan_that_was_held_up_hides_jobs_for_ten_seconds_at_most() {
+    async fn a_full_scan_that_was_delayed_hides_jobs_for_ten_seconds_at_most() {
         let mut bounds = Bounds::default();
         let minute = Duration::from_secs(60);
         for (took, apart) in [(Duration::ZERO, FULL_SCAN_MIN), (minute, Duration::from_secs(10))] {

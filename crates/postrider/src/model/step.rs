@@ -33,9 +33,9 @@ pub struct JobSteps {
     pub discard_event_id: Option<Uuid>,
     /// The id of the event that was recorded when the job was cancelled.
     pub cancel_event_id: Option<Uuid>,
-    /// The version of the code that began the job's steps.
+    /// The workflow version of the code that began the job's steps.
     pub first_version: Option<i32>,
-    /// The highest version that has gone on with them. No lower one takes the job.
+    /// The highest workflow version that has gone on with them. No lower one takes the job.
     pub highest_version: Option<i32>,
     /// How runs have differed from earlier ones. A difference that holds the job comes last.
     pub differences: Vec<Difference>,
@@ -63,7 +63,8 @@ impl JobSteps {
         unseen.chain(self.has_dropped_output.then(|| dropped.to_owned())).collect()
     }
 
-    /// Names the versions of the code that have run the job, unless that is only the first.
+    /// Names the workflow versions of the code that have run the job, unless that is only the
+    /// first.
     #[must_use]
     pub fn versions_in_words(&self) -> Option<String> {
         match self.first_version.zip(self.highest_version)? {

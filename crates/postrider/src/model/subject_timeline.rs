@@ -188,7 +188,7 @@ impl TimelineEntry {
             StepKind::Work => (TimelineKind::Step, step.started_at),
             StepKind::Sleep => (TimelineKind::Sleep, step.started_at),
             StepKind::Children => (TimelineKind::Children, step.started_at),
-            // It then follows the event that has ended it.
+            // It then comes after the event that has ended it.
             StepKind::Event | StepKind::Condition => {
                 (TimelineKind::Wait, step.finished_at.unwrap_or(step.started_at))
             }

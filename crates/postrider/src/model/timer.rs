@@ -55,7 +55,7 @@ pub struct Timer {
     /// Defaults to false.
     #[serde(default)]
     pub include_past: bool,
-    /// How long after its time a row still gets its run, from a second to ten years. It counts from
+    /// How long after its time a row still gets its job, from a second to ten years. It counts from
     /// the row's time, or from the job's due time if that is later. By default there is no limit.
     #[serde(default, serialize_with = "write_span", deserialize_with = "read_span")]
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -58,7 +58,7 @@ pub enum WaitReason {
     Condition,
     /// One of its steps waits for its children.
     Children,
-    /// The code differs from what earlier runs have stored, or has a lower version.
+    /// The code differs from what earlier runs have stored, or has a lower workflow version.
     Difference,
     /// Its tenant is moving to another database.
     Move,

@@ -204,7 +204,7 @@ impl WatchState {
     /// Returns the state of a watch with this fault.
     pub(crate) fn of(fault: Option<Fault>) -> Self {
         match fault {
-            None | Some(Fault::Dropped | Fault::NotFollowed) => Self::Active,
+            None | Some(Fault::Dropped | Fault::NotTracked) => Self::Active,
             Some(Fault::Renamed) => Self::Renamed,
             Some(Fault::Nullable) => Self::Nullable,
             Some(Fault::Disabled) => Self::Disabled,
@@ -241,7 +241,7 @@ pub struct WatchReport {
     /// The watch and its state.
     #[serde(flatten)]
     pub info: WatchInfo,
-    /// Whether it follows columns that are added later. `None` for a watch from before schema 45,
+    /// Whether it tracks columns that are added later. `None` for a watch from before schema 45,
     /// which does not, although it may have been declared without columns.
     pub all_columns: Option<bool>,
     /// Whether it records [tombstones](WatchDeclaration::tombstones).
@@ -273,7 +273,7 @@ impl WatchReport {
             Fault::ColumnLost => "repeat `postrider watch` with another template".into(),
             Fault::Dropped => format!("remove them from its declaration, or {rewatch}"),
             Fault::Renamed => format!("to use the new names, {rewatch}"),
-            Fault::NotFollowed => {
+            Fault::NotTracked => {
                 "repeat `postrider watch`: without --columns for all, or with those you want".into()
             }
             _ => rewatch,
@@ -335,7 +335,7 @@ pub struct WatchSnapshot {
     /// Whether it is unfinished, and has recorded nothing for a minute.
     #[serde(default)]
     pub is_stalled: bool,
-    /// What holds it up. Only the caller of [`crate::admin::Admin::snapshot`] learns this.
+    /// What blocks it. Only the caller of [`crate::admin::Admin::snapshot`] learns this.
     #[serde(skip_serializing)]
     pub waits_for: Option<SnapshotWait>,
 }

@@ -302,8 +302,9 @@ mod tests {
                         at.to_zoned(zone.clone()).date()
                     })
                     .collect();
-                let follow = days.windows(2).all(|two| two[0].tomorrow().ok() == Some(two[1]));
-                assert!(follow, "{cron} in {zone:?}");
+                let are_consecutive =
+                    days.windows(2).all(|two| two[0].tomorrow().ok() == Some(two[1]));
+                assert!(are_consecutive, "{cron} in {zone:?}");
             }
         }
     }

@@ -139,7 +139,7 @@ impl Recorder {
     /// running one is interrupted within five seconds. The job's children are cancelled too, unless
     /// they are detached.
     ///
-    /// The job is locked until the commit, which can hold up its worker. So call this last, and
+    /// The job is locked until the commit, which can block its worker. So call this last, and
     /// cancel several jobs in the order of their ids.
     ///
     /// # Errors

@@ -21,7 +21,7 @@ impl Store {
         Ok(AppVersion { app_id: row.try_get("id")?, objects: row.try_get("objects")? })
     }
 
-    /// Keeps the declarations of a version in force while a session lasts.
+    /// Keeps the declarations of an app version in force while a session lasts.
     pub(crate) async fn register_app(&self, session: Uuid, app: &AppVersion) -> Result<(), Error> {
         let query =
             sql::AppRegister { session: &session, app_id: &app.app_id, objects: &app.objects };

@@ -26,8 +26,8 @@ impl Store {
         self.query(query).await.map(|_| ())
     }
 
-    /// Records a file's endpoint in the transaction that creates the endpoint, so that a second run
-    /// cannot create a duplicate.
+    /// Records a file's endpoint in the transaction that creates the endpoint, so that a second
+    /// `apply` cannot create a duplicate.
     #[cfg(feature = "webhook")]
     pub(super) async fn note_endpoint(
         &self,

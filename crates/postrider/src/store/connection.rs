@@ -18,15 +18,16 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use deadpool_postgres::{ClientWrapper, Transaction};
-use futures_util::join;
+use futures_util::{future, join};
 use tokio_postgres::types::Type;
-use tokio_postgres::{CancelToken, Client, GenericClient, Statement};
+use tokio_postgres::{CancelToken, Client, GenericClient, Row, Statement};
 
 use super::guard::Guard;
 use super::pool::{Open, Pool, Purpose, silent};
 use super::{COMMIT, KeptPlans, Store};
 use crate::connect::{self, Planning, Settings};
 use crate::record::call_on;
+use crate::sql::Query;
 use crate::{Error, TransactionError};
 
 /// The SQLSTATE of a write on a read-only server.
@@ -354,5 +355,30 @@ impl Connection for PooledTransaction<'_> {
         request: impl Future<Output = Result<T, tokio_postgres::Error>> + Send,
     ) -> Result<T, Error> {
         self.checkout.answer(self.inner.cancel_token(), request).await
+    }
+}
+
+impl Store {
+    /// Runs a statement through its `function`, in one round trip. Sent when first polled.
+    pub(super) async fn call_function<C: Connection>(
+        &self,
+        client: &C,
+        function: &str,
+        query: &Query<'_>,
+    ) -> Result<Vec<Row>, tokio_postgres::Error> {
+        let clock_shift = self.clock.shift();
+        let params = query.typed(&clock_shift);
+
+        // A cursor lasts until the end of the transaction, which may run the statement again.
+        let cursor = format!("{}_{}", query.statement.name, client.next_cursor());
+        let mut arguments: Vec<String> = (1..=params.len()).map(|n| format!("${n}")).collect();
+        arguments.push(format!("'{cursor}'"));
+        let call = format!("select {}.{function}({})", self.schema.quoted(), arguments.join(", "));
+        let fetch = format!("fetch all from {cursor}");
+
+        let client = client.plain();
+        let (opened, rows) =
+            future::join(client.query_typed(&call, &params), client.query_typed(&fetch, &[])).await;
+        opened.and(rows)
     }
 }

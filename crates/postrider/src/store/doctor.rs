@@ -127,7 +127,7 @@ pub(crate) struct PartitionInfo {
     pub(crate) has_expired: bool,
 }
 
-/// A session, transaction, slot or standby that holds back the vacuum horizon.
+/// A session, transaction, slot or standby that blocks vacuum with an old snapshot.
 #[derive(Debug, Clone)]
 pub(crate) struct OldSnapshot {
     /// `session`, `prepared`, `slot` or `standby`.
@@ -142,7 +142,7 @@ pub(crate) struct OldSnapshot {
 }
 
 impl OldSnapshot {
-    /// Whether the horizon has been held back for at least `limit`.
+    /// Whether it has blocked vacuum for at least `limit`.
     pub(crate) fn has_lasted(&self, limit: Duration) -> bool {
         match self.held_ms {
             Some(ms) => u128::try_from(ms).is_ok_and(|ms| ms >= limit.as_millis()),
@@ -300,8 +300,8 @@ impl Store {
             .collect()
     }
 
-    /// The holders of the vacuum horizon, oldest first.
-    pub(crate) async fn horizon_holders(&self) -> Result<Vec<OldSnapshot>, Error> {
+    /// The snapshots that block vacuum, oldest first.
+    pub(crate) async fn old_snapshots(&self) -> Result<Vec<OldSnapshot>, Error> {
         let rows = self.query(sql::DoctorHorizon).await?;
         rows.iter()
             .map(|row| {

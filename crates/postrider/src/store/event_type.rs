@@ -2,9 +2,9 @@
 //!
 //! A lower version never overwrites a higher version.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use postrider_core::{Check, EventType, Exposure, TypeName};
+use postrider_core::{Check, EventType, Exposure, Glob, Globs, TypeName};
 use serde_json::Value;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
@@ -165,4 +165,25 @@ pub(super) fn stored_type(row: &Row) -> Result<StoredType, Error> {
         schema: row.try_get("schema")?,
         check: row.try_get::<_, &str>("schema_check")?.parse()?,
     })
+}
+
+/// The distinct types that match any glob. `types` must be sorted by name, so that only the range
+/// with a glob's prefix is examined.
+pub(super) fn matched<'a>(types: &'a [StoredType], globs: &Globs) -> Vec<&'a StoredType> {
+    let indexes: BTreeSet<usize> = globs.iter().flat_map(|glob| matched_by(types, glob)).collect();
+    indexes.into_iter().map(|index| &types[index]).collect()
+}
+
+/// The indexes of the types that a glob matches.
+pub(super) fn matched_by<'a>(
+    types: &'a [StoredType],
+    glob: &'a Glob,
+) -> impl Iterator<Item = usize> + 'a {
+    let wildcard = glob.as_str().find('*').unwrap_or(glob.as_str().len());
+    // `a.**` also matches `a`, so the prefix excludes the dot.
+    let prefix = glob.as_str()[..wildcard].trim_end_matches('.');
+    let first = types.partition_point(|declared| declared.name.as_str() < prefix);
+    (first..types.len())
+        .take_while(move |index| types[*index].name.as_str().starts_with(prefix))
+        .filter(move |index| glob.matches(&types[*index].name))
 }

@@ -19,8 +19,8 @@ const MEMBERS_NAMED: i32 = 50;
 const GROUPS_NAMED: i64 = 20;
 
 impl Store {
-    /// Checks some of the groups whose calls have an id above `after`, and finishes those whose
-    /// jobs have all ended. Returns where to continue: 0 after the last call.
+    /// Checks some of the groups whose wake-ups have an id above `after`, and finishes those whose
+    /// jobs have all ended. Returns where to continue: 0 after the last wake-up.
     pub(crate) async fn finish_groups(&self, after: i64) -> Result<i64, Error> {
         Ok(self.only_row(sql::GroupsFinish { after_id: &after }).await?.try_get("after")?)
     }

@@ -150,7 +150,7 @@ impl Store {
         Ok((jobs, last_id))
     }
 
-    /// Counts a subscription's discarded jobs that this version or a lower one began.
+    /// Counts a subscription's discarded jobs that this workflow version or a lower one began.
     pub(crate) async fn discarded_of_version(
         &self,
         subscription_id: i32,
@@ -165,7 +165,8 @@ impl Store {
         Ok(Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?))
     }
 
-    /// Returns the id of a subscription, a version, and how many running processes have that.
+    /// Returns the id of a subscription, a workflow version, and how many running processes have
+    /// that.
     pub(crate) async fn workers_by_version(&self) -> Result<Vec<(i32, i32, i64)>, Error> {
         let read = |row: &Row| {
             Ok((row.try_get("subscription_id")?, row.try_get("version")?, row.try_get("workers")?))

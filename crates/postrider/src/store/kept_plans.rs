@@ -19,12 +19,11 @@
 use std::collections::{HashMap, HashSet};
 
 use futures_util::future::{join, join_all};
+use tokio_postgres::Client;
 use tokio_postgres::types::Type;
-use tokio_postgres::{Client, GenericClient as _, Row};
 
-use super::{Connection, Store};
 use crate::connect::Planning;
-use crate::sql::{self, Query, QueryTexts, Statement};
+use crate::sql::{self, QueryTexts, Statement};
 use crate::{Database, Error, Schema};
 
 const FUNCTIONS: &str = include_str!("../../sql/session/plan_functions.sql");
@@ -120,7 +119,7 @@ fn frequent() -> impl Iterator<Item = &'static Statement> {
 }
 
 /// Prepares the frequent statements, if the pooler tracks them. Any others are closed while the
-/// transaction still holds their backend.
+/// transaction still occupies their backend.
 async fn prepare_if_tracked(
     client: &Client,
     schema: &Schema,
@@ -147,29 +146,4 @@ async fn prepare_if_tracked(
 
     // The pooler may have been reconfigured meanwhile.
     Ok(if is_tracked().await? { prepared } else { HashMap::new() })
-}
-
-impl Store {
-    /// Runs a statement through its `function`, in one round trip. Sent when first polled.
-    pub(super) async fn call_function<C: Connection>(
-        &self,
-        client: &C,
-        function: &str,
-        query: &Query<'_>,
-    ) -> Result<Vec<Row>, tokio_postgres::Error> {
-        let clock_shift = self.clock.shift();
-        let params = query.typed(&clock_shift);
-
-        // A cursor lasts until the end of the transaction, which may run the statement again.
-        let cursor = format!("{}_{}", query.statement.name, client.next_cursor());
-        let mut arguments: Vec<String> = (1..=params.len()).map(|n| format!("${n}")).collect();
-        arguments.push(format!("'{cursor}'"));
-        let call = format!("select {}.{function}({})", self.schema.quoted(), arguments.join(", "));
-        let fetch = format!("fetch all from {cursor}");
-
-        let client = client.plain();
-        let (opened, rows) =
-            join(client.query_typed(&call, &params), client.query_typed(&fetch, &[])).await;
-        opened.and(rows)
-    }
 }

@@ -1,4 +1,5 @@
-//! Tables `lane` and `lane_call`: claims in lanes, their limits, and holds.
+//! Tables `lane` and `lane_call`: claims in lanes, their limits, and held lanes. A row of
+//! `lane_call` is a *wake-up*, which announces a job of a lane.
 //!
 //! Invariants: a job leaves its lane in the transaction of its settle, or the rescue finds it
 //! there; lanes are locked in the order of their ids before slots are freed; a held lane starts no
@@ -26,12 +27,12 @@ pub(crate) struct LaneClaim {
     pub(crate) more: usize,
     /// Unless more is due: the microseconds until the next turn, if known.
     pub(crate) next_turn_us: Option<i64>,
-    /// The number of calls left undrained because their lanes were locked.
+    /// The number of wake-ups left undrained because their lanes were locked.
     pub(crate) left_alone: i64,
     /// The earliest turn among the lanes that were due.
     pub(crate) turn_at: Option<OffsetDateTime>,
-    /// The due time of the earliest call found.
-    pub(crate) first_call_at: Option<OffsetDateTime>,
+    /// The due time of the earliest wake-up found.
+    pub(crate) first_wake_up_at: Option<OffsetDateTime>,
 }
 
 impl LaneClaim {
@@ -39,7 +40,7 @@ impl LaneClaim {
     pub(super) fn of(drained: &[Row], rows: &[Row]) -> Result<Self, Error> {
         let drained = drained.first();
         let left_alone = drained.map_or(Ok(0), |row| row.try_get("left_alone"))?;
-        let first_call_at = drained.map_or(Ok(None), |row| row.try_get("first_call_at"))?;
+        let first_wake_up_at = drained.map_or(Ok(None), |row| row.try_get("first_call_at"))?;
 
         let claimed = rows.first();
         let has_more = claimed.map_or(Ok(false), |row| row.try_get("has_more"))?;
@@ -48,7 +49,7 @@ impl LaneClaim {
         let more = claimed.map_or(Ok(0), |row| row.try_get::<_, i64>("more"))?;
         let more = usize::try_from(more).unwrap_or(0);
 
-        Ok(Self { has_more, more, next_turn_us, left_alone, turn_at, first_call_at })
+        Ok(Self { has_more, more, next_turn_us, left_alone, turn_at, first_wake_up_at })
     }
 }
 
@@ -58,15 +59,15 @@ pub(crate) struct InLane {
     pub(crate) id: i64,
     /// For an ordered lane, the reaction to a permanent failure.
     pub(crate) on_failure: Option<postrider_core::OnFailure>,
-    /// The lane of the job's key, if its lease may have several jobs of that key: a *run*.
-    pub(crate) run: Option<i64>,
+    /// The lane of the job's key, if its lease may have several jobs of that key: a *series*.
+    pub(crate) series: Option<i64>,
     /// Whether the lane lists the job as running, which the shared lane of a stream does not.
     pub(crate) is_listed: bool,
 }
 
 impl InLane {
     pub(crate) fn new(id: i64, on_failure: Option<postrider_core::OnFailure>) -> Self {
-        Self { id, on_failure, run: None, is_listed: true }
+        Self { id, on_failure, series: None, is_listed: true }
     }
 }
 

@@ -20,8 +20,8 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::{FromSql, Json, Type};
 
+use super::claimed_job::{AttemptBudget, EnqueuedJob, policy};
 use super::event::event_with;
-use super::job_claim::{AttemptBudget, EnqueuedJob, policy};
 use super::job_settle::Whereabouts;
 use super::job_step_record::versions;
 use super::{
@@ -45,7 +45,7 @@ pub(crate) struct ClaimedLease {
     /// Whether the jobs may be in batches.
     is_batched: bool,
     /// Whether a key may have several of the jobs.
-    pub(super) has_runs: bool,
+    pub(super) has_series: bool,
     /// Whether the jobs are expected to have arguments, and no events.
     is_kind: bool,
     /// For ordered lanes, the reaction to a permanent failure.
@@ -74,12 +74,12 @@ impl ClaimedLease {
     /// Reads the result of a claim in lanes; `None` if it took no jobs.
     pub(super) fn in_lanes(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let (Some(row), Some(lease)) = (row, Self::lease_of(row)?) else { return Ok(None) };
-        let has_runs = row.try_get("has_runs")?;
+        let has_series = row.try_get("has_runs")?;
         let has_more = row.try_get("has_more")?;
         Ok(Some(Self {
             is_in_lanes: true,
             on_failure: on_failure(row)?,
-            has_runs,
+            has_series,
             has_more,
             ..lease
         }))
@@ -88,7 +88,12 @@ impl ClaimedLease {
     /// Reads the lease of a row of `stream_jobs`.
     pub(super) fn of_stream(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let (Some(row), Some(lease)) = (row, Self::lease_of(row)?) else { return Ok(None) };
-        Ok(Some(Self { is_in_lanes: true, on_failure: on_failure(row)?, has_runs: true, ..lease }))
+        Ok(Some(Self {
+            is_in_lanes: true,
+            on_failure: on_failure(row)?,
+            has_series: true,
+            ..lease
+        }))
     }
 
     fn lease_of(row: Option<&Row>) -> Result<Option<Self>, Error> {
@@ -102,7 +107,7 @@ impl ClaimedLease {
             policy,
             is_in_lanes: false,
             is_batched,
-            has_runs: false,
+            has_series: false,
             is_kind: false,
             on_failure: None,
             first_due_at: None,

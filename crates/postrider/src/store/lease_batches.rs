@@ -4,9 +4,7 @@
 //! claim's limit, and not those that this process has just read for another subscription.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
 
 use postrider_core::Event;
 use time::OffsetDateTime;
@@ -15,60 +13,12 @@ use tokio_postgres::Row;
 use super::event::{event_gone, event_with};
 use super::job_settle::Whereabouts;
 use super::lease::{ClaimedLease, as_it_was, claimed_with, has};
+use super::recent_events::{EventKey, RecentEvents};
 use super::{BatchRow, ClaimRequest, ClaimedJob, InLane, JobPayload, JobToReschedule, Store};
 use crate::{Error, JobLease, sql};
 
-/// The most events that are kept for other subscriptions. Their payloads are small.
-const RECENT_MAX: usize = 8_000;
-/// How long events are kept, so that erased ones do not linger in memory.
-const RECENT_FOR: Duration = Duration::from_secs(2);
-
 /// The most bytes of large payloads that are read for jobs which have no slot yet.
 const SURPLUS_BYTES: usize = 4 * 1024 * 1024;
-
-/// An event's seq and time. The seq alone may be drawn again after a restore.
-type EventKey = (i64, OffsetDateTime);
-
-/// The events that a session has just read. They cannot be stale: only an erasure changes an event,
-/// and it first ends all of the event's jobs.
-#[derive(Debug, Default)]
-pub(crate) struct RecentEvents {
-    kept: Mutex<Option<(Instant, HashMap<EventKey, Event>)>>,
-    /// The subscription that read first.
-    first_reader: OnceLock<i32>,
-    has_other_readers: AtomicBool,
-}
-
-impl RecentEvents {
-    /// Forgets the events once they are too many or too old.
-    pub(crate) fn trim(&self) {
-        self.lock()
-            .take_if(|(since, kept)| kept.len() > RECENT_MAX || since.elapsed() > RECENT_FOR);
-    }
-
-    /// Notes that a subscription reads events. Returns whether another one has too, because only
-    /// then is it worth copying them.
-    fn are_shared_with(&self, subscription: i32) -> bool {
-        if *self.first_reader.get_or_init(|| subscription) != subscription {
-            self.has_other_readers.store(true, Ordering::Relaxed);
-        }
-        self.has_other_readers.load(Ordering::Relaxed)
-    }
-
-    fn get(&self, key: &EventKey) -> Option<Event> {
-        self.lock().as_ref()?.1.get(key).cloned()
-    }
-
-    fn keep(&self, key: EventKey, event: &Event) {
-        let new = || (Instant::now(), HashMap::new());
-        self.lock().get_or_insert_with(new).1.insert(key, event.clone());
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<(Instant, HashMap<EventKey, Event>)>> {
-        // A panic cannot leave the map inconsistent.
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
 
 /// One job of a lease.
 struct Member {
@@ -76,8 +26,8 @@ struct Member {
     /// The position of its row.
     row: usize,
     key: EventKey,
-    /// The lane of its key, if the lease has runs.
-    run: Option<i64>,
+    /// The lane of its key, if the lease may have a series of its jobs.
+    series: Option<i64>,
     /// `None` unless it has been read.
     event: Option<Result<Event, Error>>,
 }
@@ -89,7 +39,7 @@ impl Store {
         claimed: &ClaimedLease,
         request: &ClaimRequest<'_>,
     ) -> Result<Vec<ClaimedJob>, Error> {
-        let query = sql::LeaseBatches { token: &claimed.token, with_keys: &claimed.has_runs };
+        let query = sql::LeaseBatches { token: &claimed.token, with_keys: &claimed.has_series };
         let rows = self.query(query).await?;
         if rows.is_empty() {
             self.release_leases(&[claimed.token]).await?;
@@ -114,7 +64,7 @@ impl Store {
         });
 
         let mut members = members(rows)?;
-        if claimed.has_runs {
+        if claimed.has_series {
             // A key's jobs may be in several rows, whose ids do not order them.
             members.sort_by_key(|member| (member.key.0, member.id));
         }
@@ -140,7 +90,7 @@ impl Store {
                 lease,
                 origin: first.origin.clone(),
                 policy: Arc::clone(&first.policy),
-                lane: first.lane.map(|lane| InLane { run: member.run, ..lane }),
+                lane: first.lane.map(|lane| InLane { series: member.series, ..lane }),
                 payload: event.map(JobPayload::Event),
                 batch: batches[member.row],
                 key: None,
@@ -262,21 +212,21 @@ fn members(rows: &[&Row]) -> Result<Vec<Member>, Error> {
             // Only a manual edit leaves a job without an event. This key matches no event, so the
             // job fails.
             let key = seq.zip(time).unwrap_or((0, OffsetDateTime::UNIX_EPOCH));
-            members.push(Member { id, row: at, key, run: key_lanes.next(), event: None });
+            members.push(Member { id, row: at, key, series: key_lanes.next(), event: None });
         }
     }
     Ok(members)
 }
 
-/// Drops the events of the jobs that come after an unread job of their run, which they must not
+/// Drops the events of the jobs that come after an unread job of their series, which they must not
 /// overtake.
 fn forget_behind_unread(members: &mut [Member]) {
     let mut interrupted = HashSet::new();
     for member in members {
-        let Some(run) = member.run else { continue };
+        let Some(series) = member.series else { continue };
         if member.event.is_none() {
-            interrupted.insert(run);
-        } else if interrupted.contains(&run) {
+            interrupted.insert(series);
+        } else if interrupted.contains(&series) {
             member.event = None;
         }
     }

@@ -22,7 +22,7 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::time::{sleep, timeout};
 
-pub(super) use self::state::{Open, Purpose};
+pub(super) use self::state::Open;
 use self::state::{State, Ticket, Trouble};
 use super::Store;
 use crate::connect::Planning;
@@ -30,6 +30,15 @@ use crate::{Database, Error, ErrorKind, Schema};
 
 /// How long to wait for a connection before reporting the pool as exhausted.
 const POOL_WAIT: Duration = Duration::from_secs(30);
+
+/// What a connection is taken for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Renewal,
+    Work,
+    /// A statement that an idle engine sends too.
+    Background,
+}
 
 /// Who uses the backends of a pool's connections.
 #[derive(Debug, Clone)]
@@ -143,7 +152,7 @@ impl Waiting<'_> {
             if !state.is_opening() {
                 return Err(exhausted(state.limit()));
             }
-            if state.trouble() == Some(Trouble::Held) {
+            if state.trouble() == Some(Trouble::Stalled) {
                 return Err(silent(POOL_WAIT));
             }
         }
@@ -189,7 +198,7 @@ impl Drop for Reservation {
     }
 }
 
-/// Lets a connection outside the pool have a slot of the server that the pool's work holds.
+/// Lets a connection outside the pool have a slot of the server that the pool's work occupies.
 pub(crate) struct Room(Option<Arc<Pool>>);
 
 impl Room {

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::job_claim::{AttemptBudget, policy};
+use super::claimed_job::{AttemptBudget, policy};
 use super::lane::in_lane;
 use super::{ClaimPolicy, InLane, Store, micros};
 use crate::model::scan_bounds::Since;
@@ -241,7 +241,8 @@ impl Store {
         rows.iter().map(|row| Ok(row.try_get("tenant")?)).collect()
     }
 
-    /// The jobs that were pulled together with some of `jobs`, and follow one of them in its key.
+    /// The jobs that were pulled together with some of `jobs`, and come after one of them in its
+    /// key.
     pub(crate) async fn pulled_behind(
         &self,
         jobs: &[JobLease],

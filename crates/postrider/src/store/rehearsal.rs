@@ -5,7 +5,7 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::job_claim::policy;
+use super::claimed_job::policy;
 use super::job_step::stored_json;
 use super::lease::{claimed_with, found};
 use super::{ClaimedJob, EnqueuedJob, JobWithSteps, Store};

@@ -3,13 +3,10 @@
 //! Invariants: every change holds the routing lock exclusively, expands globs with the matcher of
 //! `postrider-core`, and increments the routing version if, and only if, something changed.
 
-use std::collections::{BTreeSet, HashSet};
-
-use postrider_core::{Glob, Globs};
+use std::collections::HashSet;
 
 use super::event_type::{StoredType, stored_type};
-use super::subscription::StoredSubscription;
-use super::{PooledTransaction, Store};
+use super::{PooledTransaction, Store, StoredSubscription};
 use crate::sql;
 use crate::{Error, ErrorKind};
 
@@ -123,25 +120,4 @@ impl Store {
         self.query_on(transaction, sql::Notify { payload: &"changed" }).await?;
         Ok((types, stored))
     }
-}
-
-/// The distinct types that match any glob. `types` must be sorted by name, so that only the range
-/// with a glob's prefix is examined.
-pub(super) fn matched<'a>(types: &'a [StoredType], globs: &Globs) -> Vec<&'a StoredType> {
-    let indexes: BTreeSet<usize> = globs.iter().flat_map(|glob| matched_by(types, glob)).collect();
-    indexes.into_iter().map(|index| &types[index]).collect()
-}
-
-/// The indexes of the types that a glob matches.
-pub(super) fn matched_by<'a>(
-    types: &'a [StoredType],
-    glob: &'a Glob,
-) -> impl Iterator<Item = usize> + 'a {
-    let wildcard = glob.as_str().find('*').unwrap_or(glob.as_str().len());
-    // `a.**` also matches `a`, so the prefix excludes the dot.
-    let prefix = glob.as_str()[..wildcard].trim_end_matches('.');
-    let first = types.partition_point(|declared| declared.name.as_str() < prefix);
-    (first..types.len())
-        .take_while(move |index| types[*index].name.as_str().starts_with(prefix))
-        .filter(move |index| glob.matches(&types[*index].name))
 }

@@ -41,7 +41,7 @@ pub(crate) struct SchedulePlan {
 /// What some plans have achieved.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FiredSchedules {
-    /// Whether any held. Another process may have been faster.
+    /// Whether any was stored. Another process may have been faster.
     pub(crate) has_advanced: bool,
     pub(crate) has_enqueued: bool,
 }

@@ -2,20 +2,17 @@
 //!
 //! A change updates the routes in the same transaction; a failed change has changed nothing.
 
-mod rows;
-
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 
-use postrider_core::{EventType, Exposure, Globs, OnFailure, Source, Subscription};
-use time::OffsetDateTime;
+use postrider_core::{EventType, OnFailure, Source, Subscription};
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use self::rows::{sink_columns, stored_subscription};
-use super::event_type::StoredType;
-use super::route::{Change, matched, matched_by};
+use super::event_type::{StoredType, matched_by};
+use super::route::Change;
+use super::subscription_row::{StoredSubscription, sink_columns, stored_subscription};
 use super::{PooledTransaction, Store};
 use crate::model::count::{COUNT_MAX, Count, shared_max};
 use crate::model::replay::{NewReplay, Since};
@@ -26,42 +23,6 @@ use crate::{Error, ErrorKind};
 /// The maximum number of live subscriptions. An event that matches them all must still fit the job
 /// limit of one fan-out transaction.
 const SUBSCRIPTIONS_MAX: usize = 10_000;
-
-/// A live subscription as it is stored.
-#[derive(Debug, Clone)]
-pub(crate) struct StoredSubscription {
-    pub(crate) id: i32,
-    /// The declaration, with its declared globs.
-    pub(crate) declared: Subscription,
-    /// The names that it had before, which still stand for it.
-    pub(crate) former_names: Vec<String>,
-    /// The globs in force.
-    pub(crate) globs: Globs,
-    /// The globs that live sessions have registered.
-    pub(crate) registered: Globs,
-    pub(crate) created_at: OffsetDateTime,
-    pub(crate) paused_at: Option<OffsetDateTime>,
-    pub(crate) filter_error: Option<String>,
-}
-
-impl StoredSubscription {
-    /// Whether it has or had this name.
-    pub(crate) fn is_named(&self, name: &str) -> bool {
-        self.declared.name == name || self.former_names.iter().any(|former| former == name)
-    }
-
-    /// Splits the matching types into delivered types and withheld internal types. `types` must be
-    /// sorted by name, and so is the result.
-    pub(crate) fn split<'a>(
-        &self,
-        types: &'a [StoredType],
-    ) -> (Vec<&'a StoredType>, Vec<&'a StoredType>) {
-        let external = self.declared.sink.is_external();
-        matched(types, &self.globs)
-            .into_iter()
-            .partition(|declared| !external || declared.exposure != Exposure::Internal)
-    }
-}
 
 /// The result of a declaration.
 #[derive(Debug, Clone, Default)]

@@ -1,6 +1,6 @@
 //! The facts behind an event's trail: its jobs, and the settings that applied to its fan-out.
 //!
-//! Table `routing_history` holds replaced settings. The settings at some point are those of the
+//! Table `routing_history` has replaced settings. The settings at some point are those of the
 //! first entry after it, or else the current ones.
 
 use std::collections::HashMap;

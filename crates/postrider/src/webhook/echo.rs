@@ -1,7 +1,7 @@
 //! Removes the values of an endpoint's custom headers from its receiver's response.
 //!
-//! Escaping and percent-encoding leave letters and digits as they are, so each longer run of them
-//! is removed wherever it occurs, as well as the whole value.
+//! Escaping and percent-encoding leave letters and digits as they are, so each longer sequence of
+//! them is removed wherever it occurs, as well as the whole value.
 
 use std::cmp::Reverse;
 
@@ -10,8 +10,8 @@ use postrider_http_client::HeaderMap;
 const MASK: &str = "•••";
 /// Shorter values, such as a version number, are no secrets and occur everywhere.
 const VALUE_BYTES_MIN: usize = 4;
-/// A shorter run within a value reveals little, and is often a word such as `token`.
-const RUN_BYTES_MIN: usize = 6;
+/// A shorter sequence within a value reveals little, and is often a word such as `token`.
+const SEQUENCE_BYTES_MIN: usize = 6;
 
 /// The texts that a stored response must not contain, longest first.
 pub(super) struct Secrets(Vec<String>);
@@ -28,9 +28,11 @@ impl Secrets {
 
             let whole =
                 [&*value, credential].into_iter().filter(|text| text.len() >= VALUE_BYTES_MIN);
-            let runs = credential.split(|c: char| !c.is_ascii_alphanumeric());
+            let sequences = credential.split(|c: char| !c.is_ascii_alphanumeric());
             texts.extend(
-                whole.chain(runs.filter(|run| run.len() >= RUN_BYTES_MIN)).map(str::to_owned),
+                whole
+                    .chain(sequences.filter(|sequence| sequence.len() >= SEQUENCE_BYTES_MIN))
+                    .map(str::to_owned),
             );
         }
 

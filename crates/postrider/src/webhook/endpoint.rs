@@ -237,7 +237,7 @@ pub struct Endpoint {
     /// When it was disabled, while it is.
     #[serde(with = "time::serde::rfc3339::option")]
     pub disabled_at: Option<OffsetDateTime>,
-    /// When the current run of failures began.
+    /// When the current streak of failures began.
     #[serde(with = "time::serde::rfc3339::option")]
     pub failing_since: Option<OffsetDateTime>,
     /// The last warning raised, as a percentage of the time until it is disabled: 0, 50 or 90.

@@ -78,7 +78,8 @@ impl Verifier {
         SignedHeaders { id, timestamp, signature: true }
     }
 
-    /// Returns the version or the preset of the valid signature, or `None` without a secret.
+    /// Returns the signature version or the preset of the valid signature, or `None` without a
+    /// secret.
     #[must_use]
     pub fn verify(
         &self,

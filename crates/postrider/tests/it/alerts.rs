@@ -13,7 +13,7 @@ use crate::maintenance::keeper;
 /// Causes, what they are about, and what is said, of the alerts that stand.
 async fn standing(admin: &Admin) -> Vec<(AlertCause, String, String)> {
     let mut all: Vec<_> = admin.alerts(false).await.unwrap().into_iter().map(summary_of).collect();
-    // Whoever else uses the server may hold a snapshot.
+    // Whoever else uses the server may keep an old snapshot.
     all.retain(|(cause, ..)| *cause != AlertCause::HeldSnapshot);
     all.sort();
     all

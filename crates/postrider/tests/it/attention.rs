@@ -41,7 +41,7 @@ const TROUBLE: &str = "
 
 async fn concerns(admin: &Admin) -> Vec<Concern> {
     let mut all = admin.attention().await.unwrap().items;
-    // Another user of the server may hold a snapshot.
+    // Another user of the server may keep an old snapshot.
     all.retain(|concern| concern.kind != ConcernKind::HeldSnapshot);
     all
 }

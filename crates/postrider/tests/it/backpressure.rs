@@ -116,7 +116,7 @@ async fn an_engine_counts_undelivered_events_once_and_accepts_again_at_nine_tent
     fixture.sql(&format!("delete from postrider.job where event_seq = 1; {MEASURE}")).await;
     assert_eq!(admin.backlog_limits().await.unwrap()[0].backlog, 19);
 
-    // An old measurement holds while nothing is delivered, but not beside a running engine.
+    // An old measurement applies while nothing is delivered, but not beside a running engine.
     fixture.sql("update postrider.backlog_limit set due_at = now() - interval '1 hour'").await;
     assert!(is_refused(&fixture, "'a', 's'").await);
     let running = "update postrider.session

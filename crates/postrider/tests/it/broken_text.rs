@@ -35,7 +35,7 @@ async fn a_payload_that_cannot_be_stored_is_refused_and_the_rest_of_the_transact
     }
     assert_eq!(fixture.count("select count(*) from business").await, 4);
     assert_eq!(fixture.count("select count(*) from postrider.event").await, 0);
-    // What looks as if it held NUL, but is a backslash and letters, is kept.
+    // What looks as if it contained NUL, but is a backslash and letters, is kept.
     let text = RawValue::from_string(r#"["\\u0000", "\ud83d\ude00"]"#.to_owned()).unwrap();
     let event = NewEvent::new("a.b", "s").unwrap().raw_json(text);
     fixture.recorder.record(&mut fixture.client, &event).await.unwrap();

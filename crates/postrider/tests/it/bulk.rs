@@ -161,7 +161,7 @@ async fn an_interrupted_action_resumes_without_including_newer_jobs() {
 #[tokio::test(flavor = "multi_thread")]
 async fn jobs_to_retry_are_found_behind_any_number_of_others_in_several_goes() {
     let (fixture, admin) = filled().await;
-    // As many completed ones as two batches hold stand before those that were given up.
+    // As many completed ones as two batches contain stand before those that were given up.
     let complete = "update postrider.job_history set state = 'completed', started_at = now()
         where id in (select id from postrider.job_history order by id limit 2000)";
     fixture.sql(complete).await;

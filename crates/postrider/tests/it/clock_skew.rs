@@ -45,7 +45,7 @@ async fn skewed_by(offset: &str) {
     keeper.maintain().await.unwrap();
     let held = "select count(*) from postrider.job where state = 'running' and attempt = 1";
     assert_eq!(fixture.count(held).await, 1);
-    // What it held is free when it dies, not five minutes later.
+    // What it had leased is free when it dies, not five minutes later.
     process.kill();
     let freed = "select count(*) from postrider.job where state = 'pending'
         and last_error like 'attempt 1 of 20 died with its process (skewed)'";

@@ -138,7 +138,7 @@ async fn a_few_pipelined_events_take_one_fan_out_one_claim_and_one_settle() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "full tier: takes seconds"]
-async fn an_idle_leader_and_an_idle_follower_only_poll() {
+async fn an_idle_leader_and_an_idle_helper_only_poll() {
     let fixture = Fixture::new().await;
     let log = StatementLog::new(&fixture);
     let leader = idle_engine(&fixture, small(&log)).await;

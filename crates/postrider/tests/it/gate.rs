@@ -1,4 +1,4 @@
-//! A gate that holds handlers until a test lets them go.
+//! A gate that blocks handlers until a test lets them go.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

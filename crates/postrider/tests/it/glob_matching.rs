@@ -31,7 +31,7 @@ const GLOBS: &[&str] = &[
     "a.x.**.y.b",
 ];
 
-/// The types they are held against.
+/// The types they are matched against.
 const TYPES: &[&str] = &[
     "a.x.b", "a.x.y.b", "a", "a.b", "axb.c", "xa.b", "a_b.c", "A.x", "a.x", "b", "ab", "a.xb",
     "a-b", "aXb.c", "a.b.x", "a.a.b.b", "a.x.b.c", "A", "x",

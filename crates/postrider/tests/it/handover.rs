@@ -155,7 +155,7 @@ async fn jobs_of_a_fan_out_whose_answer_was_lost_run_with_no_attempt_used() {
         assert!(events < 20, "no fan-out tried to start its job");
     };
     // What the fan-out would have committed is there, and the relay never hears of it. The lock
-    // holds the next fan-out and the worker's recovery back until then.
+    // delays the next fan-out and the worker's recovery until then.
     let other = fixture.db.client().await;
     let silently = format!("lock table postrider.job in exclusive mode; {SILENT_START}");
     let (started, ()) = tokio::join!(other.batch_execute(&silently), async {

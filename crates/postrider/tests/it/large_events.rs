@@ -1,5 +1,5 @@
 //! Large events. The notification payload is constant, so neither the size nor the number of events
-//! can fail a business transaction. Nor may a size hold up a claim or a fan-out.
+//! can fail a business transaction. Nor may a size delay a claim or a fan-out.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -123,7 +123,7 @@ async fn a_claim_stops_reading_after_some_large_payloads_and_keeps_the_order() {
     let engine = fixture.engine().declare(event_type("a.b")).subscribe(ordered, handler);
     let engine = engine.start().await.unwrap();
 
-    // The small events of each key start the prefetching, and one more follows its large one.
+    // The small events of each key start the prefetching, and one more comes after its large one.
     let record = "update postrider.setting set data_bytes_max = 64 << 20;
         select postrider.record('a.b', n::text, key => key, content_type => 'a/b',
           body => convert_to(repeat('x', case n when 4 then 17 << 20 else 1 end), 'UTF8'))

@@ -165,7 +165,7 @@ async fn a_stored_filter_that_would_take_hours_holds_up_nobody() {
         builder = builder.subscribe(subscription(name, glob), seen.handler());
     }
     let engine = builder.start().await.unwrap();
-    // As an earlier version took them.
+    // As an earlier release took them.
     fixture
         .sql(
             "update postrider.subscription set filter = case name
@@ -233,7 +233,7 @@ async fn a_filter_regex_with_lookaround_or_backreferences_is_rejected() {
     // A digit of the text, and a backslash before one.
     let fine = r#"$.data.n like_regex "^a\\d|b\\\\1""#;
     admin.create_subscription(&subscription("fine", "a.b").filter(fine)).await.unwrap();
-    // As an earlier version took it.
+    // As an earlier release took it.
     fixture.sql(&format!("update postrider.subscription set filter = '{around}'")).await;
     let engine = fixture.engine().start().await.unwrap();
     fixture

@@ -1,4 +1,4 @@
-//! Migrations: concurrency, arbitrary schema names, version checks and atomicity.
+//! Migrations: concurrency, arbitrary schema names, checks of the schema version and atomicity.
 
 use std::collections::HashSet;
 use std::time::Duration;

@@ -10,7 +10,7 @@ use tokio_postgres::Client;
 use crate::fixture::PATIENCE;
 use crate::migrate_print::statements;
 
-/// Returns a database that is migrated up to `version`.
+/// Returns a database that is migrated up to the schema version `version`.
 async fn at_version(version: i32) -> TestDatabase {
     let version = usize::try_from(version).unwrap();
     let script = migrate::print(&Schema::default());
@@ -38,7 +38,7 @@ async fn only_a_live_older_engine_stops_a_migration_and_none_returns_after_it() 
     }
 }
 
-/// Migrates from the schema `from` beside engines of the version `older`, which `next` can replace.
+/// Migrates from the schema `from` beside engines of the release `older`, which `next` can replace.
 async fn migrate_beside(from: i32, older: &str, next: &str) {
     let schema = Schema::default();
     let db = at_version(from).await;
@@ -85,7 +85,7 @@ async fn an_older_engine_that_starts_during_a_migration_stops_it() {
     start_during(81, "0.2.0").await;
 }
 
-/// Opens a session of the version `older` while the migration `lock_out` waits for its lock.
+/// Opens a session of the release `older` while the migration `lock_out` waits for its lock.
 async fn start_during(lock_out: i32, older: &str) {
     let db = at_version(lock_out - 1).await;
     let engine = db.client().await;

@@ -1,8 +1,8 @@
-//! While an unrelated transaction holds an old snapshot, engines keep the bounds of their claims
+//! While an unrelated transaction keeps an old snapshot, engines keep the bounds of their claims
 //! and fan-outs up to date, and finished rows are cleaned up once it ends. `growth/loops.rs`
 //! measures each statement with such bounds.
 //!
-//! Full scans recur by the clock, so what a whole run reads depends on the machine's speed. These
+//! Full scans recur by the clock, so what a whole test reads depends on the machine's speed. These
 //! tests look at single transactions instead, and wait for some that have passed over dead entries.
 
 use postrider::{Handle, Job, Kind, LaneBy, Lanes};
@@ -25,7 +25,7 @@ async fn held_snapshot(fixture: &Fixture) -> Client {
     holder
 }
 
-/// Ends the transaction that held the snapshot; what is dead in these tables can then be removed.
+/// Ends the transaction that kept the snapshot; what is dead in these tables can then be removed.
 async fn let_go(fixture: &Fixture, holder: Client, tables: &[&str]) {
     holder.batch_execute("commit").await.unwrap();
     for table in tables {

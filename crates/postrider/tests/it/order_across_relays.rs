@@ -166,7 +166,7 @@ async fn a_poisoned_event_holds_its_key_and_no_other_until_a_person_decides() {
     fixture.wait_fanned_out().await;
     assert_eq!(fixture.texts(OF_KEY).await, ["k:1"]);
     assert_eq!(fixture.count("select count(*) from postrider.fanout_failure").await, 5);
-    // It is mended and put back: everything behind it follows.
+    // It is mended and put back: everything behind it comes after it.
     fixture.sql("truncate bad").await;
     requeue(&fixture, "k:2").await;
     wait_for_jobs_of_key(&fixture, "k:1 k:2 k:3 k:4 k:5 k:6").await;
@@ -192,7 +192,7 @@ async fn a_poisoned_event_of_a_type_that_nobody_gets_in_order_holds_no_key() {
     let soon = Duration::from_millis(10);
     let engine = fixture.engine().relay_retry_wait(soon).start().await.unwrap();
     fixture.wait_count(POISONED, 1).await;
-    // One of its own type holds it all the same, and what waits for that one follows it.
+    // One of its own type blocks it all the same, and what waits for that one comes after it.
     fixture.record_of_key("k", 1..=3).await;
     wait_for_jobs_of_key(&fixture, "k:1").await;
     fixture.wait_count(POISONED, 2).await;

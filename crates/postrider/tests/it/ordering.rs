@@ -234,7 +234,7 @@ async fn an_ordered_key_runs_one_job_at_a_time_whatever_its_limit() {
     // One that was given to the key before it was in order.
     admin.limit_key(key, Some(1), None).await.unwrap();
     fixture.sql("update postrider.lane set running_max = 20").await;
-    // A job that arrived after the first claim would change the lane's version.
+    // A job that arrived after the first claim would change the lane's revision.
     fixture.sql("update postrider.subscription set paused_at = now()").await;
     fixture.record_of_key("k", 1..=5).await;
     fixture.wait_fanned_out().await;

@@ -20,7 +20,7 @@ const KEYS_MAX: usize = 10_000;
 /// What the processes do.
 const PARTS: [&str; 4] =
     ["takes part in order", "takes part in order", "takes part in order", "works in order"];
-/// How long the whole run may take, whatever its size.
+/// How long the whole test may take, whatever its size.
 const PATIENCE: Duration = Duration::from_secs(1500);
 
 /// A process with a relay and a worker.

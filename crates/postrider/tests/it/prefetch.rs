@@ -9,12 +9,12 @@ use crate::gate::Gate;
 use crate::support::{Seen, eager};
 
 const RUNNING: &str = "select count(*) from postrider.job where state = 'running'";
-/// How many events of the key pass before one is held.
+/// How many events of the key pass before one blocks.
 const QUICK: usize = 20;
 
-/// An engine that handles events of one key in order and is held at one of them, with others behind
-/// it. A machine that is busy may find its handlers slow, so that there are none: then it is tried
-/// with another engine.
+/// An engine that handles events of one key in order and is blocked at one of them, with others
+/// behind it. A machine that is busy may find its handlers slow, so that there are none: then it is
+/// tried with another engine.
 async fn held(fixture: &Fixture, seen: &Seen, gate: &Gate) -> Handle {
     for _ in 0..20 {
         let before = seen.runs().len();

@@ -30,7 +30,8 @@ const ALL: &str = r#"
 
 /// Privileges that no plan shows a need for.
 const BESIDE: [&str; 16] = [
-    // For the version check, for handlers that settle in their transaction, and for a default.
+    // For the check of the schema version, for handlers that settle in their transaction, and for a
+    // default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
     "execute on function \"postrider\".complete(job_id bigint, token bigint, output jsonb)",
@@ -222,7 +223,7 @@ async fn an_operator_may_run_every_statement_but_those_of_watched_and_adopted_ta
 async fn a_migration_gives_a_role_what_the_new_version_needs() {
     let mut fixture = Fixture::new().await;
     let role = role(&fixture).await;
-    // What an earlier version needed, and functions of that time.
+    // What an earlier release needed, and functions of that time.
     fixture
         .sql(&format!(
             "grant select, insert, delete on postrider.lease to {role};

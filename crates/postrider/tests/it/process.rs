@@ -139,7 +139,7 @@ fn relay(database: &Database) -> EngineBuilder {
         .relay_retry_wait(Duration::from_millis(10))
 }
 
-/// A worker and relay whose clock is not the database's: one event fails, one is held.
+/// A worker and relay whose clock is not the database's: one event fails, one is blocked.
 async fn skewed(database: Database) {
     let handler = async |delivery: Delivery| match delivery.event.subject.as_str() {
         "fails" if delivery.attempt == 1 => Outcome::Retry("the first time".into()),

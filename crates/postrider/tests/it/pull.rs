@@ -266,7 +266,7 @@ async fn an_ordering_change_waits_for_pulled_events_without_rescanning() {
     admin.declare_subscriptions(&[out]).await.unwrap();
     assert!(admin.pull("out", &request(5)).await.unwrap().is_empty());
     // The jobs are looked at 2,000 at a time, and the one that is held is among the first. The
-    // change keeps 1,000 more ids, which a batch at the end of that page could hold.
+    // change keeps 1,000 more ids, which a batch at the end of that page could contain.
     let in_place = "select count(*) from postrider.job where id > (
         select lanes_change_up_to from postrider.subscription where name = 'out')";
     assert_eq!(fixture.count(in_place).await, 100);

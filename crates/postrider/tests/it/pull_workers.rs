@@ -1,4 +1,4 @@
-//! Workers that pull under one session: what it holds, for how long, and what it may pull.
+//! Workers that pull under one session: what it has leased, for how long, and what it may pull.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ const HOUR: Duration = Duration::from_secs(3600);
 const SESSIONS: &str = "select count(*) from postrider.session where ended_at is null";
 const JOBS: &str = "select format('%s %s %s', id, state, attempt) from postrider.job order by id";
 const AGE: &str = "update postrider.lease set claimed_at = claimed_at - interval '2 hours'";
-const HELD_UP: &str = "select count(*) from pg_stat_activity
+const DELAYED: &str = "select count(*) from pg_stat_activity
     where datname = current_database() and wait_event = 'advisory'";
 
 fn new_worker(kind: &str) -> NewPullWorker {
@@ -64,7 +64,7 @@ async fn one_session_holds_all_pulls_beyond_their_timeout_until_it_is_closed() {
 }
 
 /// Makes each `change` of a table wait while somebody holds the advisory lock 42, and takes that.
-async fn hold_up(fixture: &Fixture, change: &str) {
+async fn delay_at(fixture: &Fixture, change: &str) {
     let trigger = format!(
         "create function wait_for_42() returns trigger language plpgsql as $$
          begin perform pg_advisory_xact_lock_shared(42); return new; end $$;
@@ -79,10 +79,10 @@ async fn a_worker_that_is_closing_does_not_pull_its_own_jobs_again() {
     let (fixture, admin, id) = with_worker().await;
     let all = PullRequest { events_max: 3, ..PullRequest::default() };
     admin.worker(id).pull_jobs("mail", &all).await.unwrap();
-    hold_up(&fixture, "delete on postrider.lease for each statement").await;
+    delay_at(&fixture, "delete on postrider.lease for each statement").await;
 
     let pulling = async {
-        fixture.wait_count(HELD_UP, 1).await;
+        fixture.wait_count(DELAYED, 1).await;
         let pulled = admin.worker(id).pull_jobs("mail", &all).await;
         fixture.sql("select pg_advisory_unlock(42)").await;
         pulled
@@ -97,10 +97,10 @@ async fn a_worker_that_is_closing_does_not_pull_its_own_jobs_again() {
 #[tokio::test]
 async fn a_pull_that_commits_after_its_worker_has_closed_uses_no_attempt() {
     let (fixture, admin, id) = with_worker().await;
-    hold_up(&fixture, "insert on postrider.lease for each row").await;
+    delay_at(&fixture, "insert on postrider.lease for each row").await;
 
     let closing = async {
-        fixture.wait_count(HELD_UP, 1).await;
+        fixture.wait_count(DELAYED, 1).await;
         admin.worker(id).close().await.unwrap();
         fixture.sql("select pg_advisory_unlock(42)").await;
     };

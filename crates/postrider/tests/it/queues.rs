@@ -30,7 +30,7 @@ async fn a_process_never_runs_more_jobs_of_a_queue_at_once_than_its_limit() {
         .unwrap();
     fixture.record_many("a.b", "x", 20).await;
     seen.wait_for(3).await;
-    // One out, one in: the limit holds while jobs come and go.
+    // One out, one in: the limit applies while jobs come and go.
     for done in 1..=10 {
         gate.let_pass(1);
         seen.wait_for(3 + done).await;

@@ -100,7 +100,7 @@ async fn a_crash_at_any_step_loses_and_repeats_nothing() {
         expect_steps(&fixture, &["busy"]).await;
         fixture.sql(&format!("select pg_terminate_backend({pid}, 60000)")).await;
         assert_eq!(fixture.count("select count(*) from postrider.event").await, 20_002);
-        // Autovacuum may hold the day for a moment.
+        // Autovacuum may lock the day for a moment.
         let step = wait_until("the step is repeated", PATIENCE, async || {
             let step = fixture.texts(STEP).await;
             (step != ["busy"]).then_some(step).ok_or("busy".to_owned())

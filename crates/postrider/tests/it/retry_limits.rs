@@ -58,7 +58,7 @@ async fn at_any_count_of_attempts_the_next_try_is_in_the_future_and_within_the_c
           and j.attempt = (select e.subject::integer + 1 from postrider.event e
                            where e.seq = j.event_seq)";
     fixture.wait_count(waits, 12).await;
-    // What cannot is given up with its error, and holds up no other.
+    // What cannot is given up with its error, and blocks no other.
     let given_up = "select count(*) from postrider.job_history
         where state = 'discarded' and attempt = 2147483647 and last_error = 'no'";
     fixture.wait_count(given_up, 4).await;

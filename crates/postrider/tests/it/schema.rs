@@ -176,7 +176,8 @@ async fn no_rule_of_the_schema_is_without_a_case_that_breaks_it() {
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_is_granted_to_public() {
     let fixture = Fixture::new().await;
-    // Where no list of grants is kept, the built-in one holds: it opens functions and types to all.
+    // Where no list of grants is kept, the built-in one applies: it opens functions and types to
+    // all.
     let sql = "
         with thing as (
           select 'function ' || p.proname as what, coalesce(p.proacl, acldefault('f',

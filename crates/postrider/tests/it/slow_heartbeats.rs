@@ -14,7 +14,7 @@ use crate::support::{Seen, eager};
 
 /// Handlers wait at a gate for longer than this.
 const LEASE: Duration = Duration::from_secs(9);
-/// How long the line holds back each question and each answer.
+/// How long the line delays each question and each answer.
 const SLOW: Duration = Duration::from_millis(50);
 /// Makes each heartbeat write slow.
 const SLOW_HEARTBEATS: &str = "

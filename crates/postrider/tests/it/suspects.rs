@@ -28,7 +28,8 @@ async fn ten_behind_a_gate() -> Fixture {
 }
 
 impl Fixture {
-    /// A session of another relay, with what the columns `expires_at, ended_at, end_reason` hold.
+    /// A session of another relay, with what the columns `expires_at, ended_at, end_reason`
+    /// contain.
     async fn other_relay(&self, name: &str, columns: &str) {
         self.sql(&format!(
             "insert into postrider.session

@@ -1,4 +1,4 @@
-//! Timers: the job of a row follows each write to it, and each change to its table.
+//! Timers: the job of a row tracks each write to it, and each change to its table.
 
 mod compared;
 mod declared;
@@ -32,7 +32,7 @@ async fn timed() -> Fixture {
 }
 
 /// Runs each statement, and compares the waiting jobs after it.
-async fn assert_follows(fixture: &Fixture, steps: &[(&str, &[&str])]) {
+async fn assert_tracks(fixture: &Fixture, steps: &[(&str, &[&str])]) {
     for (statement, waiting) in steps {
         fixture.sql(statement).await;
         assert_eq!(fixture.texts(WAITING).await, *waiting, "after {statement}");
@@ -57,9 +57,9 @@ async fn a_write_sets_moves_or_cancels_the_job_of_its_row() {
         ("insert into t values (1, '2090-01-02Z'), (2, '9999-12-31Z')", &["t:1 a 2090-01-01"]),
         ("select postrider.enqueue('k', key => 'own'); truncate t", &["own  now"]),
     ];
-    assert_follows(&fixture, &steps).await;
+    assert_tracks(&fixture, &steps).await;
 
-    // The first job has followed its time, and only the new tenant has replaced it.
+    // The first job has tracked its time, and only the new tenant has replaced it.
     let first = "select concat_ws(' ', arguments, headers ->> 'postrider-timer', ended_because,
         last_error) from postrider.job_history where id = 1";
     let expected = r#"{"id": 1} 2090-02-02T00:00:00+00:00 replaced its row has changed"#;
@@ -129,7 +129,7 @@ async fn a_job_that_runs_is_left_alone_and_one_that_waits_for_a_retry_is_replace
     let steps: [(&str, &[&str]); 8] = [
         ("insert into t values (1, '2001-01-01Z')", &["t:1 a now"]),
         (START, &[]),
-        // The time has had its run.
+        // The time has had its job.
         ("update t set clinic = 'b'; update t set clinic = 'a'", &[]),
         ("update t set at = null", &[]),
         ("update t set at = '2090-01-02Z'", &["t:1 a 2090-01-01"]),
@@ -137,7 +137,7 @@ async fn a_job_that_runs_is_left_alone_and_one_that_waits_for_a_retry_is_replace
         ("update t set clinic = 'b'", &["t:1 a now", "t:1 b 2090-01-01"]),
         ("update t set at = '2090-02-02Z'", &["t:1 b 2090-02-01"]),
     ];
-    assert_follows(&fixture, &steps).await;
+    assert_tracks(&fixture, &steps).await;
 
     let asked = "select count(*) from postrider.job_history where state = 'cancelled'";
     assert_eq!(fixture.count(asked).await, 3);
@@ -158,9 +158,9 @@ async fn existing_rows_get_jobs_unless_their_time_has_passed_or_has_had_its_run(
         (&set("'2 days', include_past => true"), &["t:1 a 2089-12-31", "t:3 a now"]),
         (&SET.replace("{clinic}", "x{clinic}"), &["t:1 xa 2090-01-01", "t:3 xa now"]),
     ];
-    assert_follows(&fixture, &steps[..4]).await;
+    assert_tracks(&fixture, &steps[..4]).await;
     assert_eq!(fixture.texts(&set("'2 days', include_past => true")).await, ["unchanged"]);
-    assert_follows(&fixture, &steps[4..]).await;
+    assert_tracks(&fixture, &steps[4..]).await;
 
     let delete = "update postrider.job set last_error = 'failed';
         select postrider.delete_timer('k')";
@@ -173,7 +173,7 @@ async fn existing_rows_get_jobs_unless_their_time_has_passed_or_has_had_its_run(
             &["t:1 a 2090-01-01"],
         ),
     ];
-    assert_follows(&fixture, &steps).await;
+    assert_tracks(&fixture, &steps).await;
 }
 
 #[tokio::test]
@@ -190,7 +190,7 @@ async fn looking_at_the_rows_again_disturbs_no_job_and_revives_no_past_time() {
     fixture.admin().await.rewatch("t", None).await.unwrap();
     assert_eq!((before.len(), fixture.texts(jobs).await), (2, before));
 
-    assert_follows(&fixture, &[(&SET.replace("'at'", "'earlier'"), &[])]).await;
+    assert_tracks(&fixture, &[(&SET.replace("'at'", "'earlier'"), &[])]).await;
 }
 
 #[tokio::test]
@@ -213,7 +213,7 @@ async fn a_table_of_another_owner_is_followed_without_running_that_owners_code()
         ("insert into t values (1, '2090-01-01Z')", &["t:1  2090-01-06"]),
         ("update t set id = 2", &["t:2  2090-01-06"]),
     ];
-    assert_follows(&fixture, &steps).await;
+    assert_tracks(&fixture, &steps).await;
 }
 
 #[tokio::test]
@@ -262,14 +262,14 @@ async fn a_timer_follows_renames_and_catches_up_after_a_repair() {
             &["t:1 a 2090-02-01"],
         ),
     ];
-    assert_follows(&fixture, &steps).await;
+    assert_tracks(&fixture, &steps).await;
     assert!(fixture.found_by("timers").await[0].contains("at is now starts"));
 
     admin.rename_subscription("k", "remind").await.unwrap();
     let missed = "set session_replication_role = replica;
         update u set starts = case n when 2 then '2090-03-02Z'::timestamptz end;
         reset session_replication_role";
-    assert_follows(&fixture, &[(missed, &["t:1 a 2090-02-01"])]).await;
+    assert_tracks(&fixture, &[(missed, &["t:1 a 2090-02-01"])]).await;
     admin.rewatch("u", Some("alter table public.u alter n type bigint")).await.unwrap();
     assert_eq!(fixture.texts(WAITING).await, ["t:2 a 2090-03-01"]);
     assert_eq!(fixture.texts("select arguments::text from postrider.job").await, [r#"{"n": 2}"#]);

@@ -13,7 +13,7 @@ use postrider_testkit::{Proxy, wait_until};
 use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::support::{Run, Seen, eager};
 
-/// How many large events there are: together more than the sockets on the way hold.
+/// How many large events there are: together more than the sockets on the way can buffer.
 const LARGE: i32 = 40;
 /// A line falls silent in the middle of an answer that is longer.
 const ANSWER: usize = 1_000_000;

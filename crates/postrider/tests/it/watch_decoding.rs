@@ -9,7 +9,7 @@ use crate::fixture::Fixture;
 
 const STATEMENTS: usize = 60;
 
-/// Types whose texts hold no spaces, with some values of each.
+/// Types whose texts contain no spaces, with some values of each.
 const KINDS: [(&str, [&str; 3]); 6] = [
     ("int", ["1", "2", "3"]),
     ("text", ["'a'", "'b'", "'ü'"]),

@@ -20,8 +20,8 @@ async fn finish(fixture: &Fixture) -> Result<i64, String> {
     snapshot.map(|snapshot| snapshot.rows).map_err(|error| error.to_string())
 }
 
-/// Runs the snapshot until it is held up, and stops it.
-async fn held_up(fixture: &Fixture) -> (i64, SnapshotWait) {
+/// Runs the snapshot until it is blocked, and stops it.
+async fn until_blocked(fixture: &Fixture) -> (i64, SnapshotWait) {
     let admin = fixture.admin().await;
     let (tell, mut told) = tokio::sync::mpsc::unbounded_channel();
     let snapshot = admin
@@ -66,7 +66,7 @@ async fn a_locked_row_is_awaited_without_holding_others_and_recorded_as_committe
     let fixture = watched(THREE_ROWS).await;
     let writer = fixture.db.client().await;
     writer.batch_execute("begin; update public.t set v = 1 where id = 2").await.unwrap();
-    assert_eq!(held_up(&fixture).await, (1, SnapshotWait::Lock));
+    assert_eq!(until_blocked(&fixture).await, (1, SnapshotWait::Lock));
     // After a long standstill it waits long enough to be seen.
     fixture.sql("update postrider.watch_snapshot set advanced_at = '2000-01-01'").await;
     let write = async {
@@ -106,7 +106,7 @@ async fn only_a_changed_or_repaired_watch_makes_an_unfinished_snapshot_start_ove
     ] {
         let fixture = watched(THREE_ROWS).await;
         fixture.sql("begin; select from public.t where id = 3 for update").await;
-        assert_eq!(held_up(&fixture).await.0, 2);
+        assert_eq!(until_blocked(&fixture).await.0, 2);
         fixture.sql(&format!("commit; {again}")).await;
         assert_eq!((finish(&fixture).await, fixture.count(EVENTS).await), (Ok(3), events));
     }
@@ -118,7 +118,7 @@ async fn a_snapshot_leaves_half_of_a_backlog_limit_to_the_application() {
         let fixture = watched(&THREE_ROWS.replace("1, 3", "1, 100")).await;
         fixture.sql(&WATCH.replace("include", "tenant => 'acme', include")).await;
         fixture.sql(&format!("select postrider.limit_backlog({limit}, 40)")).await;
-        let (rows, why) = held_up(&fixture).await;
+        let (rows, why) = until_blocked(&fixture).await;
         assert!((20..=31).contains(&rows) && why == SnapshotWait::Backlog, "{rows}");
         assert_eq!(fixture.count("select last_value from postrider.event_seq").await, rows);
         fixture.sql("select postrider.record('a', 'own', tenant => 'acme')").await;

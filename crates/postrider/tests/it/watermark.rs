@@ -11,7 +11,7 @@ const FANNED_OUT: &str = "select count(*) from postrider.fanout";
 const DELETED: i64 = 100_000;
 
 impl Fixture {
-    /// Leaves owed rows as fan-outs do. They cannot be removed while somebody holds vacuum up.
+    /// Leaves owed rows as fan-outs do. They cannot be removed while an old snapshot blocks vacuum.
     async fn leave_deleted_marks(&self) {
         self.sql(&format!(
             "insert into postrider.owed

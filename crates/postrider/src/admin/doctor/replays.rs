@@ -1,4 +1,4 @@
-//! Checks for replays that have stalled, and so keep expired events or hold a subscription.
+//! Checks for replays that have stalled, and so keep expired events or block a subscription.
 
 use std::time::Duration;
 

@@ -150,9 +150,9 @@ pub(super) fn notifications(usage: f64) -> Finding {
     finding.number("used_percent", (usage * 1000.0).round() / 10.0)
 }
 
-/// Returns one finding for each long-lived holder of the vacuum horizon.
-pub(super) fn horizon(holders: &[OldSnapshot], limit: Duration, sees_all: bool) -> Vec<Finding> {
-    let old = holders.iter().filter(|holder| holder.has_lasted(limit));
+/// Returns one finding for each old snapshot that has blocked vacuum for long.
+pub(super) fn horizon(snapshots: &[OldSnapshot], limit: Duration, sees_all: bool) -> Vec<Finding> {
+    let old = snapshots.iter().filter(|snapshot| snapshot.has_lasted(limit));
     let findings: Vec<Finding> = old.map(old_snapshot).collect();
     if findings.is_empty() {
         let found = if sees_all {
@@ -165,29 +165,29 @@ pub(super) fn horizon(holders: &[OldSnapshot], limit: Duration, sees_all: bool) 
     findings
 }
 
-fn old_snapshot(holder: &OldSnapshot) -> Finding {
-    let (who, advice) = describe_holder(holder);
-    let transactions = holder.transactions;
-    let since = holder.held_ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default();
+fn old_snapshot(snapshot: &OldSnapshot) -> Finding {
+    let (who, advice) = describe_snapshot(snapshot);
+    let transactions = snapshot.transactions;
+    let since = snapshot.held_ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default();
     let found = format!("held{since} by {who}, {transactions} transactions behind");
 
     let finding = Finding::warning("vacuum horizon", found, advice)
         .number("transactions", transactions)
-        .number("holder", holder.name.as_str())
-        .number("kind", holder.kind.as_str());
-    match holder.held_ms {
+        .number("holder", snapshot.name.as_str())
+        .number("kind", snapshot.kind.as_str());
+    match snapshot.held_ms {
         Some(ms) => finding.number("held_ms", ms),
         None => finding,
     }
 }
 
 /// Returns who keeps an old snapshot open, and how to end it.
-fn describe_holder(holder: &OldSnapshot) -> (String, String) {
-    let OldSnapshot { name, application, detail, .. } = holder;
-    match holder.kind.as_str() {
+fn describe_snapshot(snapshot: &OldSnapshot) -> (String, String) {
+    let OldSnapshot { name, application, detail, .. } = snapshot;
+    match snapshot.kind.as_str() {
         "session" => {
             let application = if application.is_empty() { "no name" } else { application };
-            let query = holder.query_ms.map(|ms| format!(", query started {} ago", duration(ms)));
+            let query = snapshot.query_ms.map(|ms| format!(", query started {} ago", duration(ms)));
             let who =
                 format!("session {name} ({application}, {detail}{})", query.unwrap_or_default());
             let advice = format!(
@@ -222,7 +222,7 @@ fn describe_holder(holder: &OldSnapshot) -> (String, String) {
     }
 }
 
-/// Checks that other roles' sessions are visible; otherwise a horizon holder may be missed.
+/// Checks that other roles' sessions are visible; otherwise an old snapshot may be missed.
 pub(super) fn visibility(info: &ServerInfo) -> Finding {
     if info.sees_all_sessions {
         return Finding::ok("sight", "sessions of all roles are visible");
@@ -255,7 +255,7 @@ mod tests {
 
     #[test]
     fn slots_and_standbys_are_reported_by_transaction_age_with_advice() {
-        let holder = |kind: &str, detail: &str, transactions| OldSnapshot {
+        let snapshot = |kind: &str, detail: &str, transactions| OldSnapshot {
             kind: kind.into(),
             name: "it's".into(),
             application: "replica".into(),
@@ -265,13 +265,13 @@ mod tests {
             query_ms: None,
         };
         let check =
-            |holder: OldSnapshot| horizon(&[holder], Duration::from_secs(300), true).remove(0);
-        assert_eq!(check(holder("slot", "not in use", 99_999)).level, Level::Ok);
-        let slot = check(holder("slot", "not in use", 100_000));
+            |snapshot: OldSnapshot| horizon(&[snapshot], Duration::from_secs(300), true).remove(0);
+        assert_eq!(check(snapshot("slot", "not in use", 99_999)).level, Level::Ok);
+        let slot = check(snapshot("slot", "not in use", 100_000));
         assert_eq!(slot.level, Level::Warning);
         let advice = slot.advice.unwrap_or_default();
         assert!(advice.ends_with("select pg_drop_replication_slot('it''s')"), "{advice}");
-        let standby = check(holder("standby", "streaming", 100_000));
+        let standby = check(snapshot("standby", "streaming", 100_000));
         assert!(standby.found.contains("feedback of standby replica"), "{}", standby.found);
     }
 }

@@ -17,7 +17,7 @@ use crate::{Error, ErrorKind};
 
 #[doc(hidden)]
 impl Endpoints {
-    /// Creates an endpoint. `file` holds the name of a plan file and the endpoint's name in it.
+    /// Creates an endpoint. `file` has the name of a plan file and the endpoint's name in it.
     pub async fn create_from(
         &self,
         values: &Values,

@@ -32,7 +32,7 @@ impl Endpoints {
     /// # Errors
     /// [`ErrorKind::NotFound`] when there is no such endpoint, or no such event any more.
     pub async fn why_not(&self, endpoint: i64, event: Uuid) -> Result<WhyNot, Error> {
-        Ok(self.follow(endpoint, EventRef::Id(event)).await?.answer)
+        Ok(self.trace_to_endpoint(endpoint, EventRef::Id(event)).await?.answer)
     }
 
     /// Returns an endpoint's latest delivery of an event, or why there is none.
@@ -45,10 +45,14 @@ impl Endpoints {
             return Err(Error::new(ErrorKind::Invalid, "trails are not available to tenants")
                 .with_hint("use a handle for all tenants, or search the endpoint's deliveries"));
         }
-        self.follow(endpoint, event).await
+        self.trace_to_endpoint(endpoint, event).await
     }
 
-    async fn follow(&self, endpoint: i64, event: EventRef) -> Result<EndpointTrail, Error> {
+    async fn trace_to_endpoint(
+        &self,
+        endpoint: i64,
+        event: EventRef,
+    ) -> Result<EndpointTrail, Error> {
         self.get(endpoint).await?;
         let missing = || {
             Error::new(ErrorKind::NotFound, format!("event {event} does not exist"))

@@ -19,7 +19,7 @@ impl EngineBuilder {
     /// own database is the fleet's main database, and the only one that must be reachable at start.
     ///
     /// Processes with the same handlers divide the databases between them. The limits of
-    /// [`EngineBuilder::queue`] hold for all databases together. A transactional handler works in
+    /// [`EngineBuilder::queue`] apply to all databases together. A transactional handler works in
     /// the database of its job, which [`crate::Delivery::database`] names for other handlers.
     #[must_use]
     pub fn fleet(mut self, fleet: Fleet) -> Self {

@@ -10,10 +10,10 @@ use super::EngineBuilder;
 use crate::engine::session::QUEUE_LIMIT_DEFAULT;
 use crate::{Error, ErrorKind};
 
-/// Connections that the engine's loops may hold at once; [`OWN_HOLDERS`] lists them.
+/// Connections that the engine's loops may hold at once; [`OWN_USERS`] lists them.
 const OWN_CONNECTIONS: usize = 6;
-/// The holders of those connections, for the error message.
-const OWN_HOLDERS: &str = "relay, claims, settles, lease, maintenance, and one for callers";
+/// The users of those connections, for the error message.
+const OWN_USERS: &str = "relay, claims, settles, lease, maintenance, and one for callers";
 /// The maximum number of concurrent SQL sink calls, regardless of pool size.
 const CALLS_MAX: usize = 16;
 
@@ -40,7 +40,7 @@ impl EngineBuilder {
         let connections = if size == 1 { "connection" } else { "connections" };
         let mut message = format!(
             "the pool has {size} {connections}, but {needed} may be held at once: \
-             {OWN_CONNECTIONS} by the engine ({OWN_HOLDERS})"
+             {OWN_CONNECTIONS} by the engine ({OWN_USERS})"
         );
         let mut hint = format!("set pool_size to {needed}");
         if calls > 0 {

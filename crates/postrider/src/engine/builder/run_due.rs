@@ -11,7 +11,7 @@ use futures_util::{FutureExt as _, StreamExt as _};
 use tracing::Instrument as _;
 use uuid::Uuid;
 
-use self::database::{Cutoff, RunEnd};
+use self::database::{Cutoff, SingleRunEnd};
 use self::idle::Work;
 use super::EngineBuilder;
 use super::fleet::in_database;
@@ -28,9 +28,9 @@ const TEST_LIMIT: Duration = Duration::from_secs(120);
 const DATABASES_MAX: usize = 8;
 
 impl EngineBuilder {
-    /// Runs what is due and what that causes, with a round of maintenance, and then stops. Use it
-    /// under a scheduler such as cron. Other engines may run beside it; it does not wait for their
-    /// jobs. In a fleet, each database gets one turn.
+    /// Runs what is due and what that causes, with a round of maintenance, and then stops. This is
+    /// a *single run*. Use it under a scheduler such as cron. Other engines may run beside it; it
+    /// does not wait for their jobs. In a fleet, each database gets one turn.
     ///
     /// After `deadline`, or when `shutdown` resolves, no job starts, and those that run get the
     /// [drain limit](EngineBuilder::drain_limit).
@@ -121,7 +121,7 @@ impl EngineBuilder {
         let template = self.copy_for(self.database.clone());
         let Some(mut main) = cutoff.before(self.prepare(None).boxed()).await.transpose()? else {
             cutoff.require_stop(&template.database)?;
-            return Ok(RunEnd::unfinished().report(Counts::default()));
+            return Ok(SingleRunEnd::unfinished().report(Counts::default()));
         };
 
         let counters = Arc::clone(&main.counters);
@@ -144,9 +144,9 @@ impl EngineBuilder {
         fleet: &Fleet,
         main: &EngineParts,
         cutoff: &Cutoff,
-    ) -> Result<RunEnd, Error> {
+    ) -> Result<SingleRunEnd, Error> {
         let Some(mut list) = cutoff.before(fleet.list(&self.database)).await.transpose()? else {
-            return Ok(RunEnd::unfinished());
+            return Ok(SingleRunEnd::unfinished());
         };
         // In a fixed order, runs that reach their deadline would always omit the same databases.
         list.databases.sort_by_cached_key(|_| Uuid::new_v4());
@@ -167,13 +167,13 @@ impl EngineBuilder {
         let ends: Vec<_> = turns.buffer_unordered(at_once).collect().await;
 
         let mut ends = list.problems.into_iter().map(Err).chain(ends);
-        ends.try_fold(RunEnd::NOTHING_DUE, |all, end| Ok(all.and(end?)))
+        ends.try_fold(SingleRunEnd::NOTHING_DUE, |all, end| Ok(all.and(end?)))
     }
 
-    async fn run_listed(self, main: &EngineParts, cutoff: &Cutoff) -> Result<RunEnd, Error> {
+    async fn run_listed(self, main: &EngineParts, cutoff: &Cutoff) -> Result<SingleRunEnd, Error> {
         let preparing = self.prepare(Some(&main.store)).boxed();
         let Some(mut parts) = cutoff.before(preparing).await.transpose()? else {
-            return Ok(RunEnd::unfinished());
+            return Ok(SingleRunEnd::unfinished());
         };
 
         parts.share_process_with(main);

@@ -1,8 +1,9 @@
 //! Warns of the declarations of a start that overwrite others, or that are not applied.
 //!
-//! Versions decide between two declarations of one thing. A start stays silent where that is to be
-//! expected: if it changes a declaration while no other worker runs, as in development, and if it
-//! is overruled while workers with a higher version of a handler run, as during a deployment.
+//! Of two declarations of one thing, the one with the higher version wins. A start stays silent
+//! where that is to be expected: if it changes a declaration while no other worker runs, as in
+//! development, and if it is overruled while workers with a higher version of a handler run, as
+//! during a deployment.
 
 use std::cmp::Ordering;
 use std::collections::HashMap;

@@ -56,7 +56,7 @@ impl Slots {
     /// Takes `share(free)` slots and returns that number.
     fn take_of(&self, share: impl Fn(usize) -> usize) -> usize {
         let mut got = 0;
-        // The closure may rerun; `got` comes from the run whose result is stored.
+        // The closure may rerun; `got` comes from the call whose result is stored.
         let taking = |state: u64| {
             let (limit, taken) = unpack(state);
             got = share(limit.saturating_sub(taken));
@@ -93,7 +93,7 @@ pub(crate) struct QueueSlots {
     is_booked: AtomicBool,
 }
 
-/// Keeps the last free slot of a queue from everybody, until its holder drops it and reserves.
+/// Keeps the last free slot of a queue from everybody, until its owner drops it and reserves.
 ///
 /// The worker and the owner of streams take slots in tasks of their own. Without bookings, the one
 /// whose job has just ended would always get the slot again.

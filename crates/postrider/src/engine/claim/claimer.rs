@@ -10,11 +10,11 @@ use tokio::time::Instant;
 use tokio_postgres::Row;
 
 use crate::Error;
-use crate::model::scan_bounds::{CALL, SLACK, ScanBounds, TURN};
+use crate::model::scan_bounds::{SLACK, ScanBounds, TURN, WAKE_UP};
 use crate::store::{ClaimRequest, ClaimedJob, Store};
 
-/// The retry delay for lane calls that could not be drained yet.
-const CALL_AGAIN: Duration = Duration::from_millis(5);
+/// The retry delay for the lanes' wake-ups that could not be drained yet.
+const WAKE_UP_AGAIN: Duration = Duration::from_millis(5);
 /// The shortest wait for a lane's turn.
 const TURN_WAIT_MIN: Duration = Duration::from_millis(1);
 
@@ -68,7 +68,7 @@ pub(crate) async fn claim(
     let slack = if has_backlog { Duration::ZERO } else { SLACK };
     let head = jobs.first().zip(first_due_at).map(|(job, at)| (job.priority, at - slack));
     bounds.record_scan(from, took, head);
-    for (bound, reached) in [(TURN, lanes.turn_at), (CALL, lanes.first_call_at)] {
+    for (bound, reached) in [(TURN, lanes.turn_at), (WAKE_UP, lanes.first_wake_up_at)] {
         bounds.record_scan(from, took, reached.map(|at| (bound, at - SLACK)));
     }
     // A pull is not repeated, and so could not make up for a job that these bounds hide.
@@ -82,7 +82,7 @@ pub(crate) async fn claim(
     let until_turn = |us: i64| Duration::from_micros(us.max(0).unsigned_abs()).max(TURN_WAIT_MIN);
     let waits = [
         (!is_drained || lanes.has_more).then_some(Duration::ZERO),
-        (lanes.left_alone > 0).then_some(CALL_AGAIN),
+        (lanes.left_alone > 0).then_some(WAKE_UP_AGAIN),
         lanes.next_turn_us.map(until_turn),
     ];
     let again_in = waits.into_iter().flatten().fold(bounds.rest_after(&from), Duration::min);

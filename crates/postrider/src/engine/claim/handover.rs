@@ -3,9 +3,12 @@
 //! If the local worker is idle, the fan-out of a single event inserts its jobs as already running,
 //! under a lease of the local session. That saves a wake-up and a claim between an event's commit
 //! and its handler. Only queues whose last claim left nothing take part, so no older job is
-//! overtaken. The fan-out to webhook endpoints makes an ordinary claim in its transaction instead.
+//! overtaken.
 //!
 //! Slots are reserved before the fan-out. A lost response is recovered from like a lost claim.
+
+#[cfg(feature = "webhook")]
+mod webhook_seam;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -66,17 +69,6 @@ impl Handover {
     /// unless each queue has room for an event that matches every subscription.
     pub(crate) fn offer(&self) -> Option<SlotOffer> {
         self.offer_of(|capacity, _| capacity.is_drained())
-    }
-
-    /// Reserves slots for a claim from `subscription` if a quarter of its queue's slots are free.
-    /// Half would be too much to ask, because an idle worker reserves that many for each claim.
-    #[cfg(feature = "webhook")]
-    pub(crate) fn offer_to_claim(&self, subscription: i32) -> Option<SlotOffer> {
-        let mut offer = self.offer_of(|capacity, served| {
-            served.contains(&subscription) && capacity.free() * 4 >= capacity.limit()
-        })?;
-        offer.subscriptions = vec![subscription];
-        Some(offer)
     }
 
     /// Reserves slots in each queue that `takes_part`, given its capacity and subscriptions.
@@ -140,27 +132,6 @@ impl SlotOffer {
         let LocalWorker { leases, dispatchers, .. } = &*self.worker;
         leases.hand_out(started, dispatchers, std::mem::take(&mut self.reserved));
         self.is_answered = true;
-    }
-
-    /// Runs `first`, claims in lanes in the same transaction, and hands the jobs over. Returns the
-    /// rows of `first`, and whether more jobs may be due.
-    #[cfg(feature = "webhook")]
-    pub(crate) async fn claim_after(
-        self,
-        first: crate::sql::Query<'_>,
-    ) -> Result<(Vec<tokio_postgres::Row>, bool), crate::Error> {
-        use crate::model::scan_bounds::Scope;
-        use crate::store::ClaimRequest;
-
-        let SessionLeases { store, session, bounds, .. } = &*self.worker.leases;
-        let scope = Scope { subscriptions: &self.subscriptions, in_lanes: true };
-        let request = ClaimRequest::new(*session, scope, self.reserved[0].count());
-        let request = ClaimRequest { first: Some(first), ..request };
-        let claim = super::claimer::claim(store, bounds, &request).await?;
-        drop(request);
-
-        self.hand_over(claim.jobs);
-        Ok((claim.first, claim.again_in.is_zero()))
     }
 }
 

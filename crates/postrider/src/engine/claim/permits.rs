@@ -15,7 +15,7 @@ use tokio::task::AbortHandle;
 use crate::engine::signals::Signals;
 
 /// How long a claim may keep permits, and how long a claimed job waits for one.
-pub(crate) const PERMIT_WAIT: Duration = Duration::from_secs(1);
+const PERMIT_WAIT: Duration = Duration::from_secs(1);
 
 type ByQueue = Mutex<HashMap<String, Arc<Semaphore>>>;
 
@@ -32,6 +32,11 @@ impl ProcessLimits {
         let mut all = self.0.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner);
         Some(Arc::clone(all.entry(queue.into()).or_insert_with(|| Semaphore::new(limit).into())))
     }
+}
+
+/// Returns a permit of `limit` for a job that has none from its claim, if one comes in time.
+pub(crate) async fn wait_for_permit(limit: &Arc<Semaphore>) -> Option<OwnedSemaphorePermit> {
+    tokio::time::timeout(PERMIT_WAIT, Arc::clone(limit).acquire_owned()).await.ok()?.ok()
 }
 
 /// One engine's access to the limit of one queue.

@@ -53,8 +53,8 @@ pub(crate) struct ClaimStats {
 }
 
 impl Prefetch {
-    /// Records how long an attempt took. Returns whether prefetched jobs may follow it. They may
-    /// not if the handler settled its own job, because its transaction may not have committed.
+    /// Records how long an attempt took. Returns whether prefetched jobs may come after it. They
+    /// may not if the handler settled its own job, because its transaction may not have committed.
     pub(crate) fn note(&mut self, took: Duration, is_settled: bool) -> bool {
         let is_quick = took <= QUICK && !is_settled;
         if !is_quick {

@@ -33,7 +33,7 @@ struct Transition {
     raised_at: OffsetDateTime,
     #[serde(with = "time::serde::rfc3339::option")]
     cleared_at: Option<OffsetDateTime>,
-    /// Where the alert was raised; empty in jobs from earlier versions.
+    /// Where the alert was raised; empty in jobs from earlier releases.
     #[serde(default)]
     database: String,
     #[serde(default)]

@@ -21,7 +21,7 @@ use crate::{Error, JobLease, Recorder, Transaction};
 pub struct Batch {
     pub(super) deliveries: Vec<Delivery>,
     /// For each delivery, a number that it shares with the others of its key, if there can be any.
-    pub(super) runs: Vec<Option<i64>>,
+    pub(super) series: Vec<Option<i64>>,
     pub(super) recorder: Arc<Recorder>,
     pub(super) context: Arc<CallContext>,
 }
@@ -63,9 +63,9 @@ impl Batch {
     }
 
     fn end_one(&self, index: usize, end: AttemptEnd) {
-        let run = self.runs[index];
+        let own = self.series[index];
         let behind =
-            (index + 1..self.runs.len()).filter(|at| run.is_some() && self.runs[*at] == run);
+            (index + 1..self.series.len()).filter(|at| own.is_some() && self.series[*at] == own);
 
         self.context.save(|saved| {
             if !saved.is_unstarted(index) {

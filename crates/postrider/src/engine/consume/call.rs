@@ -118,7 +118,7 @@ fn entry<T: Default>(list: &mut Vec<T>, index: usize) -> &mut T {
 }
 
 /// A running call's connection to its supervisor: the request to stop, the saved results, and the
-/// steps.
+/// steps. The methods that concern steps are in `step_seam.rs`.
 pub(crate) struct CallContext {
     pub(super) stop_request: watch::Sender<Option<StopReason>>,
     /// `None` once the results were taken. Whatever is saved after that is ignored.
@@ -160,9 +160,9 @@ impl CallContext {
         turn
     }
 
-    /// Whether the job's timeout is paused, also because a step runs under its own.
-    pub(super) fn is_timeout_paused(&self) -> bool {
-        self.is_queued.load(Ordering::Relaxed) || self.open_steps.has_timer()
+    /// Whether the call waits for its turn at a connection.
+    pub(super) fn is_queued(&self) -> bool {
+        self.is_queued.load(Ordering::Relaxed)
     }
 
     /// Whether other processes may have taken the call's jobs, judged by the clock at this moment.
@@ -202,11 +202,6 @@ impl CallContext {
         let is_awaiting = self.stop_request.receiver_count() > 0;
         self.stop_request.send_replace(Some(reason));
         is_awaiting || self.stop_request.receiver_count() > 0
-    }
-
-    /// Whether the call has stopped itself, because a step has found its job cancelled.
-    pub(super) fn has_found_cancellation(&self) -> bool {
-        self.steps.get().is_some_and(|steps| steps.is_cancelled())
     }
 
     /// Resolves when the consumer should stop.

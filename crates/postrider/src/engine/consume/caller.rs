@@ -77,7 +77,7 @@ impl Caller {
 
     /// The most jobs in one call of a stream.
     pub(super) fn per_stream_call(&self) -> usize {
-        self.consumer.runs_batch_max().unwrap_or(self.limits.per_call)
+        self.consumer.series_batch_max().unwrap_or(self.limits.per_call)
     }
 
     /// The time until the sink should get jobs again.
@@ -129,7 +129,7 @@ impl Caller {
         let has_failed = |end: &AttemptEnd| {
             is_outage(end) || matches!(end, AttemptEnd::Outcome(Outcome::Retry(_)))
         };
-        // A key of a batched subscription holds up only itself. So the refusal of a single key says
+        // A key of a batched subscription blocks only itself. So the refusal of a single key says
         // nothing about the receiver, nor does that of keys which have failed before.
         let is_keys_fault = || {
             jobs[0].result.terms.is_batched

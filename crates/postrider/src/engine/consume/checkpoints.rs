@@ -91,7 +91,7 @@ pub(super) struct Checkpoints {
     stops_at_difference: bool,
     continues_after_rollback: bool,
     is_rehearsal: bool,
-    /// The version of the handler's code.
+    /// The workflow version of the handler's code.
     version: i32,
     /// Those of the earlier runs, if any has asked for a step.
     earlier: Option<Versions>,
@@ -120,7 +120,8 @@ pub(super) struct StepTerms {
     pub(super) host: Host,
     pub(super) is_strict: bool,
     pub(super) stops_at_difference: bool,
-    /// Whether a job that a higher version has run goes on once no worker has that version.
+    /// Whether a job that a higher workflow version has run goes on once no worker has that
+    /// version.
     pub(super) continues_after_rollback: bool,
     pub(super) takes_batches: bool,
     pub(super) version: i32,
@@ -183,7 +184,7 @@ impl Checkpoints {
         self.lease.ok_or_else(|| StepHalt::Failed { error: error.to_owned(), is_permanent: false })
     }
 
-    /// Returns the version of the code that began the job's steps, or is about to.
+    /// Returns the workflow version of the code that began the job's steps, or is about to.
     pub(super) fn first_version(&self) -> i32 {
         self.earlier.map_or(self.version, |versions| versions.first)
     }
@@ -216,7 +217,7 @@ impl Checkpoints {
         Some(AttemptEnd::Outcome(Outcome::Snooze(delay?)))
     }
 
-    /// Returns the difference of a run whose job a higher version has run.
+    /// Returns the difference of a run whose job a higher workflow version has run.
     fn lower_version(&self) -> Option<Difference> {
         let highest =
             self.earlier.map(|versions| versions.highest).filter(|it| *it > self.version)?;
@@ -224,7 +225,8 @@ impl Checkpoints {
         Some(Difference { needed_version: Some(highest), ..found })
     }
 
-    /// Returns the end of a job that a higher version has run, unless it goes on after a rollback.
+    /// Returns the end of a job that a higher workflow version has run, unless it goes on after a
+    /// rollback.
     async fn refuse_lower_version(&self) -> Option<AttemptEnd> {
         let difference = self.lower_version()?;
         let is_rolled_back = Box::pin(self.is_rolled_back(difference.needed_version?)).await;
@@ -242,8 +244,9 @@ impl Checkpoints {
         self.suspended_end()
     }
 
-    /// Whether no worker has the version that the job needs. While one has, a deployment is under
-    /// way, and the job is left to that worker. A rehearsal looks past the end of its deployment.
+    /// Whether no worker has the workflow version that the job needs. While one has, a deployment
+    /// is under way, and the job is left to that worker. A rehearsal looks past the end of its
+    /// deployment.
     async fn is_rolled_back(&self, needed_version: i32) -> bool {
         let Some(lease) = self.lease.filter(|_| !self.is_rehearsal) else { return true };
 

@@ -1,7 +1,7 @@
 //! The dispatcher for handlers, which gives each job a call of its own as soon as it is claimed.
 //! The jobs of a batched subscription run [`together`] instead.
 //!
-//! The prefetched jobs of an ordered lane follow their head one by one, each after its
+//! The prefetched jobs of an ordered lane start after their head one by one, each after its
 //! predecessor's completion has committed. Anything but a fast success returns them unstarted.
 
 use std::collections::VecDeque;
@@ -12,7 +12,7 @@ use postrider_core::{Outcome, Subscription};
 use tokio::sync::oneshot;
 
 use super::consumer::Consumer;
-use super::runs::Followers;
+use super::series::Successors;
 use super::supervisor::{CallMode, SupervisedJob, Supervisor, SupervisorContext};
 use super::together;
 use crate::engine::claim::{Capacity, Dispatcher, JobWithSlot, Room};
@@ -53,14 +53,14 @@ impl ConcurrentDispatcher {
         let mut calls = VecDeque::with_capacity(jobs.len());
         let mut slots = Vec::new();
         let mut batch = Vec::new();
-        let mut followers = Followers::default();
+        let mut successors = Successors::default();
 
         for JobWithSlot { job, slot, unsettled, .. } in jobs {
             slots.extend(slot);
             let is_alone = job.runs_alone || self.call_max == 1;
             let job = self.supervisor.accept(job, &unsettled, None);
             if is_alone {
-                calls.extend(followers.admit(job).map(|job| vec![job]));
+                calls.extend(successors.admit(job).map(|job| vec![job]));
             } else {
                 batch.push(job);
             }
@@ -71,7 +71,7 @@ impl ConcurrentDispatcher {
 
         let supervisor = Arc::clone(&self.supervisor);
         let capacity = Arc::clone(&self.capacity);
-        tokio::spawn(together::run(supervisor, capacity, calls, followers, slots));
+        tokio::spawn(together::run(supervisor, capacity, calls, successors, slots));
     }
 }
 
@@ -142,7 +142,7 @@ async fn run(
 
         let committed = pass_slot_on(&mut job, &mut prefetched[0]);
         supervisor.send_to_settler([job]);
-        if !may_follow(&supervisor, &prefetched[0], committed).await {
+        if !may_start_next(&supervisor, &prefetched[0], committed).await {
             return supervisor.send_to_settler(prefetched);
         }
         job = prefetched.remove(0);
@@ -159,7 +159,7 @@ fn pass_slot_on(completed: &mut SupervisedJob, next: &mut SupervisedJob) -> ones
 }
 
 /// Waits until the predecessor of `next` is `committed`, and returns whether `next` may start.
-async fn may_follow(
+async fn may_start_next(
     supervisor: &Supervisor,
     next: &SupervisedJob,
     committed: oneshot::Receiver<()>,

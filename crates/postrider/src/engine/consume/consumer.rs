@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use postrider_core::{BoxFuture, DATABASE_HEADER, Event, Outgoing, REPLAY_ID_HEADER};
+use postrider_core::BoxFuture;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::call::{CallContext, CallExit, CallResult};
-use super::checkpoints::{Checkpoints, JobTerms, Purpose, StepTerms, Trial};
+use super::checkpoints::Trial;
 use crate::model::difference::Versions;
-use crate::store::{ClaimPolicy, ClaimedJob, EnqueuedJob, JobPayload, NO_TOKEN};
+use crate::store::{ClaimPolicy, ClaimedJob, JobPayload};
 use crate::{Error, JobLease};
 
 /// Does the work of a subscription's jobs.
@@ -51,13 +51,13 @@ pub(crate) trait Consumer: Send + Sync {
         false
     }
 
-    /// Whether a sink keeps the order of a run within one call, also through a refusal.
-    fn takes_runs(&self) -> bool {
+    /// Whether a sink keeps the order of a series within one call, also through a refusal.
+    fn takes_series(&self) -> bool {
         false
     }
 
     /// See [`postrider_core::Sink::runs_batch_max`].
-    fn runs_batch_max(&self) -> Option<usize> {
+    fn series_batch_max(&self) -> Option<usize> {
         None
     }
 
@@ -119,7 +119,7 @@ pub(crate) struct JobInput {
     /// When a fan-out created the job, unless its first attempt was postponed.
     pub(crate) made_at: Option<OffsetDateTime>,
     /// Equal for the jobs of one key, if a call may have several.
-    pub(crate) run: Option<i64>,
+    pub(crate) series: Option<i64>,
     /// Lets a consumer complete the job in its own transaction.
     pub(crate) lease: JobLease,
     /// `None` unless an earlier run has asked for a step.
@@ -149,7 +149,7 @@ impl JobInput {
             replay_id: job.replay_id,
             key: job.key,
             own_key: job.own_key,
-            run: job.lane.and_then(|lane| lane.run),
+            series: job.lane.and_then(|lane| lane.series),
             lease: job.lease,
             versions: job.versions,
             made_at: (job.origin == "fanout").then_some(job.due_at),
@@ -157,93 +157,8 @@ impl JobInput {
         })
     }
 
-    /// Returns a job as a schedule would enqueue it. Its id is the negative of the schedule's.
-    pub(super) fn of_schedule(
-        id: i64,
-        job: EnqueuedJob,
-        kind: &Arc<str>,
-        policy: ClaimPolicy,
-    ) -> Self {
-        Self {
-            key: job.key.clone(),
-            payload: JobPayload::Enqueued(job),
-            subscription: Arc::clone(kind),
-            subscription_id: 0,
-            database: None,
-            attempt: 1,
-            is_last_attempt: false,
-            is_isolated: false,
-            step: 1,
-            policy: Arc::new(policy),
-            is_replay: false,
-            replay_id: None,
-            own_key: None,
-            made_at: None,
-            run: None,
-            lease: JobLease { job_id: -id, token: NO_TOKEN },
-            versions: None,
-            trial: None,
-        }
-    }
-
-    /// Whether a rehearsal only wants to know if the handler can read the payload.
-    pub(super) fn is_read_only(&self) -> bool {
-        self.trial.as_ref().is_some_and(|trial| trial.purpose == Purpose::Read)
-    }
-
-    /// Prepares the steps of a call that begins with this job.
-    pub(super) fn checkpoints<'a>(
-        &self,
-        terms: &StepTerms,
-        context: &'a CallContext,
-    ) -> &'a Arc<Checkpoints> {
-        context.steps.get_or_init(|| {
-            Checkpoints::new(
-                terms,
-                JobTerms {
-                    lease: self.lease,
-                    earlier: self.versions,
-                    is_retry: self.attempt > 1,
-                    trial: self.trial.clone(),
-                },
-                &self.subscription,
-                &self.policy,
-                &context.open_steps,
-                &context.stop_request,
-            )
-        })
-    }
-
     /// Returns the key that a handler passes to other systems.
     pub(crate) fn idempotency_key(&self) -> Uuid {
         self.payload.idempotency_key(self.policy.name_in_keys(&self.subscription), self.own_key)
     }
-
-    /// Adds the name of a fleet's database to the event's headers, which is how messages get it.
-    pub(super) fn mark_database(&mut self) {
-        if let (JobPayload::Event(event), Some(name)) = (&mut self.payload, &self.database) {
-            event.headers.insert(DATABASE_HEADER.to_owned(), name.to_string());
-        }
-    }
-
-    /// The event as it leaves the process, with its database and its replay's id in headers.
-    ///
-    /// # Errors
-    /// The reason to discard a job that has no event.
-    pub(crate) fn into_outgoing(mut self) -> Result<Outgoing, String> {
-        self.mark_database();
-        let Self { payload, subscription, policy, attempt, is_replay, replay_id, .. } = self;
-        let JobPayload::Event(mut event) = payload else {
-            return Err("an enqueued job has no event to send".to_owned());
-        };
-
-        mark_replay(&mut event, replay_id);
-        let subscription = policy.first_name.as_deref().map_or(subscription, Arc::from);
-        Ok(Outgoing { event, subscription, attempt, is_replay })
-    }
-}
-
-/// Adds the id of a replay to an event's headers, which is how sinks and pull clients get it.
-pub(super) fn mark_replay(event: &mut Event, replay_id: Option<i64>) {
-    event.headers.extend(replay_id.map(|id| (REPLAY_ID_HEADER.to_owned(), id.to_string())));
 }

@@ -199,7 +199,7 @@ impl FunctionConsumer {
         context: &Arc<CallContext>,
         calls: &Arc<StepCalls>,
     ) -> Option<RawInput> {
-        let runs = jobs.iter().filter(|_| self.takes_batches).map(|job| job.run).collect();
+        let series = jobs.iter().filter(|_| self.takes_batches).map(|job| job.series).collect();
         let mut inputs = jobs.into_iter().enumerate().map(|(index, job)| {
             let steps = Steps(Workflow {
                 calls: Arc::clone(calls),
@@ -218,7 +218,7 @@ impl FunctionConsumer {
         });
         Some(RawInput::Batch(Batch {
             deliveries: deliveries.collect::<Option<_>>()?,
-            runs,
+            series,
             recorder: Arc::clone(&self.recorder),
             context: Arc::clone(context),
         }))

@@ -14,16 +14,44 @@ use super::call::{CallContext, CallExit, StopReason};
 use super::checkpoints::{Purpose, Suspension, Trial, WaitEnd};
 use super::consumer::{Consumer, JobInput};
 use super::task::CallTask;
-use crate::Error;
 use crate::engine::settle::AttemptEnd;
 use crate::model::difference::DifferenceKind;
 use crate::model::rehearsal::{Forecast, Prospect};
-use crate::store::{ClaimPolicy, ClaimedJob, EnqueuedJob, JobWithSteps, Store};
+use crate::store::{
+    ClaimPolicy, ClaimedJob, EnqueuedJob, JobPayload, JobWithSteps, NO_TOKEN, Store,
+};
+use crate::{Error, JobLease};
 
 /// How much of an error a finding quotes.
 const ERROR_CHARS: usize = 200;
 /// How long a worker may take to read the arguments of a schedule.
 const READ_WITHIN: Duration = Duration::from_secs(60);
+
+impl JobInput {
+    /// Returns a job as a schedule would enqueue it. Its id is the negative of the schedule's.
+    fn of_schedule(id: i64, job: EnqueuedJob, kind: &Arc<str>, policy: ClaimPolicy) -> Self {
+        Self {
+            key: job.key.clone(),
+            payload: JobPayload::Enqueued(job),
+            subscription: Arc::clone(kind),
+            subscription_id: 0,
+            database: None,
+            attempt: 1,
+            is_last_attempt: false,
+            is_isolated: false,
+            step: 1,
+            policy: Arc::new(policy),
+            is_replay: false,
+            replay_id: None,
+            own_key: None,
+            made_at: None,
+            series: None,
+            lease: JobLease { job_id: -id, token: NO_TOKEN },
+            versions: None,
+            trial: None,
+        }
+    }
+}
 
 /// A handler in a rehearsal.
 pub(crate) struct Rehearsed {

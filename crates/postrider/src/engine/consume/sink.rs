@@ -29,7 +29,7 @@ impl Consumer for SinkConsumer {
         context: Arc<CallContext>,
     ) -> BoxFuture<'static, CallResult> {
         Box::pin(async move {
-            let has_runs = jobs.iter().any(|job| job.run.is_some());
+            let has_series = jobs.iter().any(|job| job.series.is_some());
             let mut events = Vec::with_capacity(jobs.len());
             let mut ends = Vec::with_capacity(jobs.len());
             for job in jobs {
@@ -48,7 +48,7 @@ impl Consumer for SinkConsumer {
             let call = Arc::clone(&context);
             let answers = Answers::new(events.len()).under_lease(move || !call.has_lease_ended());
             let mut delivery = OpenDelivery { answers, ends, context, settings: &self.settings };
-            match (events.is_empty(), has_runs && self.takes_runs()) {
+            match (events.is_empty(), has_series && self.takes_series()) {
                 (true, _) => {}
                 (false, true) => self.sink.deliver_runs(&events, &delivery.answers).await,
                 (false, false) => self.sink.deliver(&events, &delivery.answers).await,
@@ -61,12 +61,12 @@ impl Consumer for SinkConsumer {
         true
     }
 
-    fn takes_runs(&self) -> bool {
+    fn takes_series(&self) -> bool {
         self.sink.takes_runs()
     }
 
-    fn runs_batch_max(&self) -> Option<usize> {
-        self.sink.runs_batch_max().filter(|most| *most > 0 && self.takes_runs())
+    fn series_batch_max(&self) -> Option<usize> {
+        self.sink.runs_batch_max().filter(|most| *most > 0 && self.takes_series())
     }
 
     fn is_portable(&self) -> bool {
@@ -133,7 +133,7 @@ impl OpenDelivery<'_> {
                 AttemptEnd::Unreached(Unreached::by_policy(scrub(error), Duration::ZERO))
             }
             Answer::Duplicate => AttemptEnd::Duplicate,
-            // An answer variant from a later version counts as no answer.
+            // An answer variant from a later release counts as no answer.
             _ => return None,
         })
     }

@@ -1,6 +1,6 @@
 //! Keeps one consumer open for each live subscription whose kind of sink the process serves.
 //!
-//! Consumers follow the stored settings: every change increments the routing version, which is
+//! Consumers track the stored settings: every change increments the routing version, which is
 //! checked when a notification or the poll reports a change. If a sink cannot be opened, because
 //! its settings are invalid or a file is missing, its jobs wait and each new attempt to open it
 //! logs a warning. The session then does not count as handling that subscription.
@@ -101,7 +101,7 @@ impl Sinks {
 
     /// Brings `dispatchers` up to date, unless that was done within `every`. Each sink takes its
     /// slots from one of `queues`. Returns whether the subscriptions were read anew.
-    pub(crate) async fn follow(
+    pub(crate) async fn refresh(
         &mut self,
         dispatchers: &mut Dispatchers,
         queues: &mut Queues,
@@ -119,7 +119,7 @@ impl Sinks {
         }
         self.checked_at = None;
 
-        // Read the version first, so that a concurrent change triggers another round.
+        // Read the routing version first, so that a concurrent change triggers another round.
         let version = self.store.routing_version().await?;
         let is_current = self.version == Some(version) && !must_retry;
         if !is_current {

@@ -17,7 +17,7 @@ use tokio_postgres::Transaction;
 
 use super::call::{CallContext, CallExit, CallResult};
 use super::consumer::{Consumer, JobInput};
-use super::transaction::{complete, followed_by, in_transaction};
+use super::transaction::{complete, in_one_round_trip, in_transaction};
 use crate::engine::settle::{AttemptEnd, Unreached};
 use crate::store::{Callable, Store};
 use crate::{Error, Recorder};
@@ -129,7 +129,7 @@ impl SqlConsumer {
             let completed = if callable.gives_output {
                 completion.await
             } else {
-                followed_by(callable.call(transaction, &event), completion).await
+                in_one_round_trip(callable.call(transaction, &event), completion).await
             };
             completed.map_err(failed)
         };

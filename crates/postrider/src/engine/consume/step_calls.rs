@@ -143,7 +143,7 @@ impl StepCalls {
     /// Waits for what outlasts the handler, and refuses all later calls.
     pub(super) async fn end(&self) {
         self.has_handler_returned.store(true, Ordering::Release);
-        self.line().ask(Request::End { unawaited: Vec::new(), has_followers: false }, true).await;
+        self.line().ask(Request::End { unawaited: Vec::new(), has_later_calls: false }, true).await;
         self.has_ended.store(true, Ordering::Release);
     }
 

@@ -127,7 +127,7 @@ impl Stream {
                     drop(state);
                     return self.spawn_calls();
                 }
-                state.line.next_call(caller.per_stream_call(), caller.supervisor.takes_runs())
+                state.line.next_call(caller.per_stream_call(), caller.supervisor.takes_series())
             };
             if jobs.is_empty() {
                 self.has_work.notified().await;
@@ -244,7 +244,7 @@ impl Job for SupervisedJob {
     type End = AttemptResult;
 
     fn key(&self) -> i64 {
-        self.result.terms.lane.and_then(|lane| lane.run).unwrap_or_default()
+        self.result.terms.lane.and_then(|lane| lane.series).unwrap_or_default()
     }
 
     fn lease(&self) -> i64 {

@@ -6,7 +6,8 @@
 //! supervisor in three steps:
 //!
 //! 1. [`Supervisor::accept`] takes over a claimed job.
-//! 2. [`Supervisor::run`] makes one call, and notes in each job how its attempt ended.
+//! 2. [`Supervisor::run`] makes one call, and notes in each job how its attempt ended, by the rules
+//!    in [`conclusion`].
 //! 3. [`Supervisor::send_to_settler`] passes the jobs to the *settler*, which writes their ends to
 //!    the database.
 //!
@@ -14,12 +15,6 @@
 //! and abandoned if it blocks its thread. A worker in another process cannot be aborted, so it is
 //! awaited until it answers or the engine stops; an answer after its timeout counts. A job that
 //! skips step 2 returns to pending as unstarted, but one with an unreadable payload is discarded.
-//!
-//! | The call | Its jobs |
-//! |---|---|
-//! | returns | End as the consumer says |
-//! | panics or times out | Fail, unless they had ended; see also [`Supervisor::end_batch`] |
-//! | is stopped | Return to pending without using an attempt; [`end_after_stop`] has exceptions |
 //!
 //! A call is stopped when all of its jobs are cancelled, when a shutdown has waited long enough,
 //! and when the session is lost. The settler ends a stopped job as cancelled if that was asked for.
@@ -29,6 +24,8 @@
 //! lanes and of such queues are stopped. So are those of sinks and webhooks, whose repeats would
 //! arrive after newer events. The others keep running, so that a database outage does not waste
 //! their work.
+
+mod conclusion;
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -42,21 +39,20 @@ use tracing::{Instrument as _, Span};
 use super::call::{CallContext, CallExit, CallResult, StopReason};
 use super::consumer::{Consumer, JobInput};
 use super::dropped_output::DroppedOutputs;
-use super::failure::{FailedAttempt, FailureHooks};
+use super::failure::FailureHooks;
 #[cfg(feature = "opentelemetry")]
 use super::handler_span::HandlerSpan;
 use super::lease_guard;
-use super::run_end;
 use super::task::CallTask;
 use super::timeout::Timeout;
 use super::trace;
 use super::undeclared::UndeclaredTransactions;
-use crate::engine::claim::{CRASHES_TO_ISOLATE, Isolation, Occupant, PERMIT_WAIT, ReservedSlots};
+use crate::engine::claim::{
+    CRASHES_TO_ISOLATE, Isolation, Occupant, ReservedSlots, wait_for_permit,
+};
 use crate::engine::lease::watchdog;
 use crate::engine::lease::{Phase, SessionStatus, Status};
-use crate::engine::settle::{
-    AttemptEnd, AttemptResult, JobResources, SlotAction, neighbours_report,
-};
+use crate::engine::settle::{AttemptEnd, AttemptResult, JobResources, SlotAction};
 use crate::engine::signals::Signals;
 use crate::store::{ClaimedJob, JobPayload};
 
@@ -185,8 +181,8 @@ impl Supervisor {
     }
 
     /// Whether a call of the sink may have several jobs of a key.
-    pub(super) fn takes_runs(&self) -> bool {
-        self.consumer.takes_runs()
+    pub(super) fn takes_series(&self) -> bool {
+        self.consumer.takes_series()
     }
 
     /// Whether further jobs may start. They may not if the consumer wants no more, or while an
@@ -252,7 +248,7 @@ impl Supervisor {
             return Duration::ZERO;
         }
         let _permit = match &self.session.process_limit {
-            Some(limit) => match Box::pin(wait_for_permit(jobs, limit)).await {
+            Some(limit) => match Box::pin(permit_for_call(jobs, limit)).await {
                 None => return Duration::ZERO,
                 permit => permit,
             },
@@ -294,7 +290,7 @@ impl Supervisor {
     }
 
     /// Returns the jobs that take part in a call, and their inputs. Those that must not start end
-    /// as stopped, and the rest of their runs stays unstarted.
+    /// as stopped, and the rest of their series stays unstarted.
     fn start<'a>(
         &self,
         jobs: &'a mut [SupervisedJob],
@@ -305,19 +301,19 @@ impl Supervisor {
         let mut interrupted = HashSet::new();
 
         for job in jobs {
-            let run = job.result.run();
-            if run.is_some_and(|run| interrupted.contains(&run)) {
+            let series = job.result.series();
+            if series.is_some_and(|series| interrupted.contains(&series)) {
                 job.result.end = AttemptEnd::Unstarted;
                 continue;
             }
 
             let Some(input) = job.input.take() else {
-                interrupted.extend(run);
+                interrupted.extend(series);
                 continue;
             };
             if self.session.status.read(|status| job.must_not_start(status)) {
                 job.result.end = AttemptEnd::Stopped(None);
-                interrupted.extend(run);
+                interrupted.extend(series);
                 continue;
             }
 
@@ -362,9 +358,8 @@ impl Supervisor {
         let work = handler_span.around(work);
         let mut task = CallTask::spawn(timeout.measure(work).instrument(span));
 
-        let steps = &context.open_steps;
         let is_paused = || context.is_timeout_paused();
-        let renewals = || context.steps.get().map_or(0, |steps| steps.timeout_renewals());
+        let renewals = || context.timeout_renewals();
 
         // After a freeze, a timeout can fire before the heartbeat announces the lease's end.
         let timed_out = |limit| {
@@ -381,7 +376,7 @@ impl Supervisor {
             reason = context.stop_requested() => CallExit::Stopped(reason),
             exit = task.exit() => exit,
             reason = self.until_stop(jobs, needs_valid_lease) => CallExit::Stopped(reason),
-            limit = steps.until_timeout() => timed_out(limit),
+            limit = context.until_step_timeout() => timed_out(limit),
             () = timeout.elapsed(is_paused, renewals) => timed_out(timeout.limit()),
         };
 
@@ -391,15 +386,11 @@ impl Supervisor {
             task.exit_within_grace().await;
         }
         let result = task.take_result(&context).await;
-        if let Some(checkpoints) = context.steps.get() {
-            checkpoints.close_log().await;
-        }
+        context.close_log().await;
 
         let mut call = EndedCall { exit, result, was_asked_to_stop };
         let failures = self.conclude(jobs, &mut call);
-        if let Some(checkpoints) = context.steps.get().filter(|steps| steps.are_used()) {
-            Box::pin(run_end::conclude(checkpoints, &call.exit, &mut jobs[0].result)).await;
-        }
+        context.conclude_steps(&call.exit, &mut jobs[0].result).await;
         self.report_dropped_output(&context, &jobs[0].result, is_enqueued).await;
 
         #[cfg(feature = "opentelemetry")]
@@ -432,22 +423,6 @@ impl Supervisor {
 
         let work = consumer.consume(inputs, Arc::clone(context));
         Box::pin(watchdog::watch(kind, id, timeout, work).instrument(span))
-    }
-
-    async fn report_dropped_output(
-        &self,
-        context: &CallContext,
-        result: &AttemptResult,
-        is_enqueued: bool,
-    ) {
-        let Some(returned) = self.dropped_outputs.suspect(result, is_enqueued) else { return };
-        let Some(run) = context.steps.get() else { return };
-
-        let job_id = result.lease.job_id;
-        let check = self.dropped_outputs.check(&run.store, &self.name, job_id, returned);
-        if let Some(warning) = Box::pin(check).await {
-            self.consumer.warn(&warning);
-        }
     }
 
     /// Resolves when the session's status requires that the call with these jobs is stopped.
@@ -520,118 +495,6 @@ impl Supervisor {
             || matches!(exit, CallExit::Stopped(StopReason::LeaseLost))
     }
 
-    /// Sets the end of each job of a call that is over. Returns the failures for the application.
-    fn conclude(
-        &self,
-        jobs: &mut [&mut SupervisedJob],
-        call: &mut EndedCall,
-    ) -> Vec<FailedAttempt> {
-        let job_count = jobs.len();
-        let mut failures = Vec::new();
-        let mut interrupted = HashSet::new();
-
-        if self.consumer.takes_batches() {
-            let batch_error = self.end_batch(call, job_count);
-            // The error of a handler that was asked to stop is an effect of that request.
-            if let Some(error) = batch_error.filter(|_| !call.was_asked_to_stop) {
-                failures.push(self.failure(jobs[0], error));
-            }
-        }
-
-        for (index, job) in jobs.iter_mut().enumerate() {
-            let reported = call.result.take_end(index, job_count);
-            job.result.end = match &call.exit {
-                CallExit::Stopped(_) => end_after_stop(reported, call.was_asked_to_stop),
-                exit => reported.unwrap_or_else(|| self.end_without_result(exit)),
-            };
-            job.result.has_timed_out =
-                call.result.has_timed_out || matches!(call.exit, CallExit::TimedOut(_));
-            // Only a webhook's call has a report, and it has one job.
-            job.result.report = call.result.report.take();
-
-            let has_returned = matches!(job.result.end, AttemptEnd::Outcome(Outcome::Done(_)));
-            if has_returned && call.result.has_failed_to_complete(index) {
-                let error = "the handler returned, but its `complete` had not succeeded";
-                job.result.end = AttemptEnd::Outcome(Outcome::Retry(error.to_owned()));
-            }
-
-            // Whatever the consumer says, no job ends before an earlier one of its run. One that
-            // was stopped keeps its error, with which it next runs alone.
-            if let Some(run) = job.result.run() {
-                let is_stopped = matches!(job.result.end, AttemptEnd::Stopped(_));
-                if interrupted.contains(&run) && !is_stopped {
-                    job.result.end = AttemptEnd::Unstarted;
-                } else if !job.result.end.is_done() {
-                    interrupted.insert(run);
-                }
-            }
-
-            // A handler that called `complete` has settled the job if its transaction committed.
-            job.result.may_be_settled = call.result.is_completed(index);
-            if job.result.may_be_settled {
-                self.note_transaction(&job.result);
-            }
-
-            if let Some(error) = job.result.end.failure() {
-                failures.push(self.failure(job, error.to_owned()));
-            }
-        }
-
-        note_neighbours(jobs);
-        failures
-    }
-
-    /// Notes that a handler has called `complete`, and warns once if it had to declare that.
-    fn note_transaction(&self, result: &AttemptResult) {
-        let is_first = self.undeclared_transactions.note();
-        let is_covered = self.consumer.completes_in_transaction() || self.consumer.takes_batches();
-
-        if is_first && result.terms.is_batched && !is_covered {
-            self.consumer.warn(&format!(
-                "`{}` is stored in batches, and its handler calls `complete`, so its first \
-                 transactions after each start can deadlock; declare `completes_in_transaction`",
-                self.name
-            ));
-        }
-    }
-
-    /// Sets the end of those jobs of a batch handler's call that have none of their own.
-    ///
-    /// If a call with several jobs failed as a whole, any of them may be the cause. So none uses an
-    /// attempt or keeps the error, and `shared_by` makes each run again alone. Returns that error,
-    /// for the failure hooks.
-    fn end_batch(&self, call: &mut EndedCall, job_count: usize) -> Option<String> {
-        if (0..job_count).all(|index| call.result.has_own_end(index)) {
-            return None;
-        }
-
-        let end = match (call.result.end.take(), &call.exit) {
-            (Some(end), _) => end,
-            (None, CallExit::TimedOut(_) | CallExit::Panicked(_)) => {
-                self.end_without_result(&call.exit)
-            }
-            (None, _) => return None,
-        };
-
-        let batch_error = end.failure().filter(|_| job_count > 1).map(str::to_owned);
-        call.result.end = Some(end.shared_by(job_count));
-        batch_error
-    }
-
-    /// Returns the failure of a job about which its consumer said nothing.
-    fn end_without_result(&self, exit: &CallExit) -> AttemptEnd {
-        AttemptEnd::Outcome(Outcome::Retry(self.consumer.explain(exit)))
-    }
-
-    fn failure(&self, job: &SupervisedJob, error: String) -> FailedAttempt {
-        FailedAttempt {
-            subscription: Arc::clone(&self.name),
-            job_id: job.result.lease.job_id,
-            attempt: job.attempt,
-            error,
-        }
-    }
-
     /// Notes how long a job's attempt took, closes its span, and counts it in the metrics.
     fn record_attempt(&self, job: &mut SupervisedJob, took: Duration) {
         job.result.took = Some(took);
@@ -657,24 +520,9 @@ impl Supervisor {
     }
 }
 
-/// Returns the end of a job whose call the engine stopped, given what its consumer `reported`.
-///
-/// A success always counts. No other end counts if the consumer was asked to stop, because the
-/// request may have caused it, nor does a sink or endpoint that was not reached. Such a job ends as
-/// stopped, which uses no attempt. But the jobs of a blocked worker keep their delay, because their
-/// handlers may still run. That worker's end is what stops the engine.
-fn end_after_stop(reported: Option<AttemptEnd>, was_asked_to_stop: bool) -> AttemptEnd {
-    match reported {
-        Some(done @ AttemptEnd::Outcome(Outcome::Done(_))) => done,
-        Some(blocked @ AttemptEnd::Crashed { delay: Some(_), had_neighbours: true, .. }) => blocked,
-        Some(end) if !was_asked_to_stop && !matches!(end, AttemptEnd::Unreached(_)) => end,
-        _ => AttemptEnd::Stopped(None),
-    }
-}
-
 /// Returns a call's permit from a fleet's process limit, or `None` if none comes in time. A claim
 /// brings one permit with each slot, so only the later calls in a slot have to wait.
-async fn wait_for_permit(
+async fn permit_for_call(
     jobs: &mut [SupervisedJob],
     limit: &Arc<Semaphore>,
 ) -> Option<OwnedSemaphorePermit> {
@@ -684,36 +532,5 @@ async fn wait_for_permit(
         return Some(permit);
     }
 
-    tokio::time::timeout(PERMIT_WAIT, Arc::clone(limit).acquire_owned()).await.ok()?.ok()
-}
-
-/// Stores the ids of a call's jobs with each that failed. The failed job's error may quote their
-/// payloads, so redaction and erasure need the list. A job of a batched subscription gets it even
-/// if it ran alone, because redaction takes a missing list for unknown neighbours.
-fn note_neighbours(jobs: &mut [&mut SupervisedJob]) {
-    let needs_list = jobs.len() > 1 || jobs.iter().any(|job| job.result.terms.is_batched);
-    let has_failed =
-        |result: &AttemptResult| result.end.failure().is_some() && result.report.is_none();
-    if !needs_list || !jobs.iter().any(|job| has_failed(&job.result)) {
-        return;
-    }
-
-    let report = neighbours_report(jobs.iter().map(|job| job.result.lease.job_id));
-    for job in jobs.iter_mut().filter(|job| has_failed(&job.result)) {
-        job.result.report = Some(report.clone());
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_stop_keeps_only_the_crash_of_a_worker_that_may_still_run_the_job() {
-        let is_kept = |delay| {
-            let crash = AttemptEnd::Crashed { error: "gone".into(), delay, had_neighbours: true };
-            matches!(end_after_stop(Some(crash), true), AttemptEnd::Crashed { .. })
-        };
-        assert_eq!([Some(Duration::from_secs(30)), None].map(is_kept), [true, false]);
-    }
+    wait_for_permit(limit).await
 }

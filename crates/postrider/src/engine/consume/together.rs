@@ -12,7 +12,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, interval_at};
 
-use super::runs::Followers;
+use super::series::Successors;
 use super::supervisor::{SupervisedJob, Supervisor};
 use crate::engine::claim::{Capacity, ReservedSlots};
 use crate::engine::lease::Phase;
@@ -25,12 +25,12 @@ const GATHER: Duration = Duration::from_millis(100);
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// Makes one call with each list of jobs in `waiting`, in `slots` and in any others that are free.
-/// Each of the `followers` gets a call after its predecessor.
+/// Each of the `successors` gets a call after its predecessor.
 pub(super) async fn run(
     supervisor: Arc<Supervisor>,
     capacity: Arc<Capacity>,
     mut waiting: VecDeque<Vec<SupervisedJob>>,
-    mut followers: Followers,
+    mut successors: Successors,
     mut slots: Vec<ReservedSlots>,
 ) {
     let supervisor = &*supervisor;
@@ -64,7 +64,7 @@ pub(super) async fn run(
 
         if let Some([job]) = ended_call.as_deref() {
             let goes_on = job.result.end.is_done() && !job.result.may_be_settled;
-            waiting.extend(followers.follow(job, goes_on, &mut ended).map(|next| vec![next]));
+            waiting.extend(successors.next_after(job, goes_on, &mut ended).map(|next| vec![next]));
         }
 
         let may_start = supervisor.session.status.read(|status| {
@@ -88,6 +88,6 @@ pub(super) async fn run(
         ended.append(&mut jobs);
     }
 
-    let unstarted = waiting.into_iter().flatten().chain(followers.into_rest());
+    let unstarted = waiting.into_iter().flatten().chain(successors.into_rest());
     supervisor.send_to_settler(ended.into_iter().chain(unstarted));
 }

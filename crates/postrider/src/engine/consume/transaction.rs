@@ -47,7 +47,7 @@ pub(super) async fn in_transaction<T>(
         has_ended = Some(answer.is_ok());
         Ok(answer?)
     };
-    let finished = followed_by(finish(&transaction, result), commit).await;
+    let finished = in_one_round_trip(finish(&transaction, result), commit).await;
 
     if let Some(is_confirmed) = has_ended {
         // It owns nothing, and dropping it would send a rollback after the commit.
@@ -79,7 +79,7 @@ pub(super) async fn complete(
 
 /// Sends two requests in one round trip, and returns the first error. The driver sends a request
 /// when it is first polled. If `first` fails before that, `second` is not sent.
-pub(super) async fn followed_by<T, E>(
+pub(super) async fn in_one_round_trip<T, E>(
     first: impl Future<Output = Result<T, E>>,
     second: impl Future<Output = Result<(), E>>,
 ) -> Result<(), E> {
@@ -104,13 +104,13 @@ mod tests {
         let (sent, was_sent) = oneshot::channel();
         let first = async { was_sent.await.map_or(Ok(()), Err) };
         let second = async { sent.send("the cause").and(Err("the transaction is aborted")) };
-        assert_eq!(followed_by(first, second).await, Err("the cause"));
+        assert_eq!(in_one_round_trip(first, second).await, Err("the cause"));
     }
 
     #[tokio::test]
     async fn nothing_follows_a_request_that_was_not_sent() {
         let first = async { Err::<(), _>("cannot encode") };
         let second = async { unreachable!("this would commit") };
-        assert_eq!(followed_by(first, second).await, Err("cannot encode"));
+        assert_eq!(in_one_round_trip(first, second).await, Err("cannot encode"));
     }
 }

@@ -50,7 +50,7 @@ use crate::{Error, ErrorKind, Recorder, Transaction};
 /// - Calls can run side by side in `join!`. For a time limit use [`StepOptions::timeout`], and for
 ///   alternatives use [`race`](Self::race). Unlike `tokio::time::timeout` and `select!`, these
 ///   store what has happened.
-/// - Raise the [version](crate::Kind::version) with every change to the steps; see
+/// - Raise the [workflow version](crate::Kind::version) with every change to the steps; see
 ///   [`Workflow::first_version`].
 /// - A job may have 1,000 steps, sleeps and waits. A result may have `data_bytes_max`, which is 256
 ///   KiB by default, and all results 16 times that. A job that exceeds a limit is discarded.
@@ -92,8 +92,8 @@ impl Workflow {
         step_key(self.job_key, &self.calls.first_name(name))
     }
 
-    /// The [version](crate::Kind::version) of the kind or subscription whose code began this job's
-    /// steps.
+    /// The [workflow version](crate::Kind::version) of the kind or subscription whose code began
+    /// this job's steps.
     ///
     /// When you add a step before others or reorder steps, raise the version, and keep the former
     /// steps for older jobs in an `if` on this value.
@@ -307,7 +307,7 @@ impl Workflow {
     /// left.
     ///
     /// The handler returns meanwhile, which drops any open transaction, so commit first. The job
-    /// still holds up its key if it is ordered.
+    /// still blocks its key if it is ordered.
     ///
     /// # Errors
     /// Until then, [a suspension](JobError::is_suspension), which the handler should return. It

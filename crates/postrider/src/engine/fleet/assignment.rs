@@ -1,7 +1,7 @@
 //! Which process of a service is to serve which database.
 //!
 //! Rendezvous hashing gives every process the same answer, and moves only the databases of a
-//! process that comes or goes. All versions must use the same hash.
+//! process that comes or goes. All releases must use the same hash.
 
 use crate::schema::fnv1a;
 use crate::store::fleet::Peer;

@@ -104,7 +104,7 @@ impl Service {
     }
 }
 
-/// Hashes the work of a process. All versions must compute the same id, or the old and the new
+/// Hashes the work of a process. All releases must compute the same id, or the old and the new
 /// processes of an upgrade would form two services.
 fn service_id(main: &EngineParts, duties: &Duties) -> String {
     let names = main.config.declared.iter().map(|declared| declared.subscription.name.clone());

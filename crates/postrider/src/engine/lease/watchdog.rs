@@ -172,8 +172,8 @@ fn late_heartbeats(blocking: &[Poll]) -> Vec<Arc<Heartbeat>> {
     };
 
     let heartbeats = lock(&HEARTBEATS);
-    let held_up = heartbeats.iter().filter(|(runtime, _)| is_blocked(runtime));
-    held_up.filter_map(|(_, heartbeat)| heartbeat.upgrade()).filter(|it| it.is_late()).collect()
+    let blocked = heartbeats.iter().filter(|(runtime, _)| is_blocked(runtime));
+    blocked.filter_map(|(_, heartbeat)| heartbeat.upgrade()).filter(|it| it.is_late()).collect()
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -317,7 +317,7 @@ fn check_names<'a>(
     }
 }
 
-/// Rejects a line that is no start, or one of another version, whatever else it contains.
+/// Rejects a line that is no start, or one of another protocol version, whatever else it contains.
 fn check_protocol(text: &str) -> Result<(), Error> {
     #[derive(Deserialize)]
     struct Head {

@@ -4,7 +4,7 @@
 //! no scan is needed between them. But commits that notify run one at a time. So when notifications
 //! come densely, the leader releases the lock for a moment, and then collects what the silent
 //! writers have committed. While jobs keep coming, it announces them at intervals instead of taking
-//! the lock again. A follower only waits for the poll, or for a request to help.
+//! the lock again. A helper only waits for the poll, or for a request to help.
 
 use std::time::Duration;
 

@@ -6,12 +6,12 @@
 //! every silent writer has finished. The relay then scans one last time and sleeps.
 //!
 //! Only the leader, the relay that holds the schema's leadership lock, uses the wake lock: if every
-//! idle relay did, nearly every commit would notify. Followers try for leadership when the poll
-//! finds no leader. They do not queue for the lock, because a waiting backend keeps its snapshot
-//! and holds back vacuum. A takeover therefore takes up to a second.
+//! idle relay did, nearly every commit would notify. The other relays are *helpers*. They try for
+//! leadership when the poll finds no leader. They do not queue for the lock, because a waiting
+//! backend keeps its snapshot and blocks vacuum. A takeover therefore takes up to a second.
 //!
 //! Both locks are held on the listener's connection, so they end when the listening does. That
-//! leaves the relay an awake follower.
+//! leaves the relay an awake helper.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
@@ -101,7 +101,7 @@ impl WakeLock {
             return Ok(());
         }
 
-        // A run that matches no event plans the fan-out, so that the first event need not wait.
+        // A fan-out that matches no event makes the plan, so that the first event need not wait.
         let subscriptions = &Vec::<i32>::new();
         self.fan_out(FanoutSingle { above: &i64::MAX, session: &Uuid::nil(), subscriptions })
             .await?;

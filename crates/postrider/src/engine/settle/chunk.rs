@@ -34,7 +34,7 @@ pub(super) async fn gather(
 
         let waits = attempts.len() < SETTLE_MAX
             && began.elapsed() < GATHER
-            && attempts.iter().all(holds_up_no_job)
+            && attempts.iter().all(delays_no_job)
             && jobs_left(&attempts).values().any(|left| *left > 0);
         if !waits {
             return attempts;
@@ -44,7 +44,7 @@ pub(super) async fn gather(
 }
 
 /// Whether no job is known to wait for the slot or the lane of this one.
-fn holds_up_no_job(attempt: &AttemptResult) -> bool {
+fn delays_no_job(attempt: &AttemptResult) -> bool {
     attempt.terms.lane.is_none()
         && matches!(&attempt.resources.slot, SlotAction::Release(Some(slot)) if !slot.is_wanted())
 }
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_chunk_does_not_wait_while_it_holds_up_other_jobs() {
+    async fn a_chunk_does_not_wait_while_it_delays_other_jobs() {
         let lane = InLane::new(1, None);
         assert_eq!(gathered(claim(2, false, None)).await, (1, 0));
         assert_eq!(gathered(claim(2, true, Some(lane))).await, (1, 0));

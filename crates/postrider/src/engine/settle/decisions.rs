@@ -25,8 +25,8 @@ pub(crate) struct Decisions {
     pub(super) lanes: Vec<i64>,
     /// Whether any of these jobs may be in a batch.
     pub(super) in_batches: bool,
-    /// Whether any of these jobs is part of a run.
-    pub(super) has_runs: bool,
+    /// Whether any of these jobs is part of a series.
+    pub(super) has_series: bool,
     /// Whether the lanes' slots still need freeing, because the jobs were written singly.
     pub(super) must_free_lanes: bool,
     /// Whether a write has found that one of the lanes may have a job for the next claim.
@@ -57,7 +57,7 @@ impl Decisions {
     /// Adds a job that has no lane, passes its slot there on, or whose lane is listed already.
     pub(super) fn add_without_freeing_lane(&mut self, result: &AttemptResult, outage: Outage) {
         self.in_batches |= result.terms.is_batched;
-        self.has_runs |= result.run().is_some();
+        self.has_series |= result.series().is_some();
 
         // A completion needs no jitter, whose random number would cost a system call.
         let has_no_delay =
@@ -177,7 +177,7 @@ impl Decisions {
     pub(super) fn singles(&mut self) -> VecDeque<Self> {
         self.must_free_lanes = !self.lanes.is_empty();
 
-        // The jobs of a run complete in their order.
+        // The jobs of a series complete in their order.
         self.completed.sort_by_key(|(lease, _)| lease.job_id);
         let completed = self.completed.drain(..);
         let completed = completed.map(|job| Self { completed: vec![job], ..Self::default() });

@@ -129,7 +129,7 @@ pub(crate) struct ClaimTerms {
 
 /// Names the jobs of one key among those that a consumer has taken, by the id of the key's lane.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct RunId(i64);
+pub(crate) struct SeriesId(i64);
 
 /// An attempt, with all that is needed to settle its job.
 #[derive(Debug)]
@@ -202,9 +202,9 @@ impl AttemptResult {
         })
     }
 
-    /// Returns the job's run, if its lease may have other jobs of its key.
-    pub(crate) fn run(&self) -> Option<RunId> {
-        self.terms.lane?.run.map(RunId)
+    /// Returns the job's series, if its lease may have other jobs of its key.
+    pub(crate) fn series(&self) -> Option<SeriesId> {
+        self.terms.lane?.series.map(SeriesId)
     }
 }
 

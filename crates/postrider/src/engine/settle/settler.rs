@@ -26,7 +26,7 @@ use crate::{Error, ErrorKind};
 /// The bounds of the backoff after a failed write.
 const AGAIN_MIN: Duration = Duration::from_millis(100);
 const AGAIN_MAX: Duration = Duration::from_secs(5);
-/// How long a write may take before the settler looks for a lock that holds it up.
+/// How long a write may take before the settler looks for a lock that blocks it.
 const SLOW_WRITE: Duration = Duration::from_secs(2);
 
 /// Settles the attempts of one session.

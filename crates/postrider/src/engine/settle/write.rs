@@ -64,10 +64,10 @@ async fn write_whole_batches(
     let is_whole = |row: &BatchRow| usize::try_from(row.size) == Ok(by_batch[row].len());
     let whole: Vec<BatchRow> = by_batch.keys().copied().filter(is_whole).collect();
 
-    // A run may span rows. If its later jobs completed in an earlier transaction, a crash would
+    // A series may span rows. If its later jobs completed in an earlier transaction, a crash would
     // repeat the others without them.
     let has_others = whole.len() < by_batch.len() || !decisions.completed.is_empty();
-    let settled = if whole.is_empty() || decisions.has_runs && has_others {
+    let settled = if whole.is_empty() || decisions.has_series && has_others {
         Ok(Settled::default())
     } else {
         store.settle_batches(session, &whole, &decisions.lanes).await

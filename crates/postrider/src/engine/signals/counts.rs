@@ -45,13 +45,13 @@ impl Counts {
     }
 }
 
-/// The result of [`crate::EngineBuilder::run_once`].
+/// The result of a single run, which is a call of [`crate::EngineBuilder::run_once`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct RunReport {
-    /// Whether the run did all its work. False if the deadline or a stop came first.
+    /// Whether the single run did all its work. False if the deadline or a stop came first.
     pub is_finished: bool,
-    /// When the next such run has work, or `None` if nothing is scheduled. It is the present if
+    /// When the next single run has work, or `None` if nothing is scheduled. It is the present if
     /// work is left.
     #[serde(with = "time::serde::rfc3339::option")]
     pub next_due_at: Option<OffsetDateTime>,

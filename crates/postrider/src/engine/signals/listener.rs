@@ -18,7 +18,7 @@ use tokio::time::{Instant, timeout};
 use tokio_postgres::Client;
 
 use super::{ListeningConnection, Part, Signals};
-use crate::connect::{HELD_AFTER, Notice, TOO_MANY_CONNECTIONS, only_text};
+use crate::connect::{Notice, STALLED_AFTER, TOO_MANY_CONNECTIONS, only_text};
 use crate::store::{Room, Store};
 use crate::{Database, Error, ErrorKind};
 
@@ -141,11 +141,11 @@ async fn listen(
 }
 
 /// Waits until a new connection answers, and makes room while it does not. A full pooler in session
-/// mode holds the first statement until another client leaves.
+/// mode delays the first statement until another client leaves.
 async fn first_answer(client: &Client, room: &Room) -> Result<(), Error> {
     let mut answer = pin!(client.batch_execute(""));
     loop {
-        match timeout(HELD_AFTER, &mut answer).await {
+        match timeout(STALLED_AFTER, &mut answer).await {
             Ok(answer) => {
                 room.release();
                 return Ok(answer?);
@@ -226,7 +226,7 @@ enum Notification {
     Fanned,
     /// A relay committed a fan-out, and its own worker has started all the jobs.
     Started,
-    /// A relay has a backlog and wants the followers to help.
+    /// A relay has a backlog and wants the helpers to help.
     Help,
     /// Types, subscriptions or routes changed, or an operator requeued an event.
     Changed,
@@ -239,7 +239,7 @@ enum Notification {
 }
 
 impl Notification {
-    /// Parses a payload, ignoring unknown payloads from newer versions.
+    /// Parses a payload, ignoring unknown payloads from newer releases.
     fn parse(payload: &str) -> Option<Self> {
         match payload {
             "owed" => Some(Self::Owed),

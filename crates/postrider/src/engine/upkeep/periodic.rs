@@ -1,13 +1,13 @@
 //! The loop that acts on the clock: it enqueues the jobs of periodic jobs and [`schedules`], and
 //! discards expired jobs. Every process with a relay runs it.
 //!
-//! A schedule's row holds its next tick. The process that finds the tick due, by the database's
+//! A schedule's row has its next tick. The process that finds the tick due, by the database's
 //! clock, computes the following tick and stores it together with the job in one statement. The
 //! database rejects a second job for the same tick. A failed check is retried a second later, and
 //! an unparsable schedule does not block the others.
 //!
-//! Each tick leaves versions of its schedule's row, which an old snapshot keeps. So full scans are
-//! paced, and the checks between them look only for recent ticks.
+//! Each tick leaves dead copies of its schedule's row, which an old snapshot keeps. So full scans
+//! are paced, and the checks between them look only for recent ticks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -119,7 +119,7 @@ async fn fire(store: &Store, due: &DuePeriodic) -> Result<Fired, Error> {
     let plan = match read {
         Ok(plan) => plan,
         Err(error) => {
-            // Another version of the program may be able to parse and fire the schedule.
+            // Another release may be able to parse and fire the schedule.
             crate::log_rarely!(
                 warn, cause = due.name,
                 name = due.name, %error, "the schedule cannot be parsed"

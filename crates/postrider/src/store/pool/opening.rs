@@ -1,7 +1,7 @@
 //! Opens a connection for a pool, in a task of its own.
 //!
 //! A connection counts only once it has answered. A full pooler in session mode accepts the login,
-//! and holds the first statement until one of its other clients leaves. The task holds its pool
+//! and delays the first statement until one of its other clients leaves. The task holds its pool
 //! only weakly, and is aborted with it.
 
 use std::panic::AssertUnwindSafe;
@@ -15,7 +15,7 @@ use tokio_postgres::Client;
 
 use super::state::{Attempt, State};
 use super::{Backends, Pool, silent};
-use crate::connect::{HELD_AFTER, TOO_MANY_CONNECTIONS};
+use crate::connect::{STALLED_AFTER, TOO_MANY_CONNECTIONS};
 use crate::store::KeptPlans;
 use crate::{Database, Error, ErrorKind};
 
@@ -54,7 +54,7 @@ pub(super) async fn run(pool: Weak<Pool>, attempt: Attempt) {
     });
 }
 
-/// Logs in and sets the connection up. Returns `None` if it was held until nobody needed it.
+/// Logs in and sets the connection up. Returns `None` if it stalled until nobody needed it.
 async fn open(
     pool: &Weak<Pool>,
     attempt: Attempt,
@@ -108,13 +108,13 @@ async fn answers_while_needed(
 ) -> Result<bool, Error> {
     let mut answer = pin!(client.batch_execute(""));
     loop {
-        if let Ok(answer) = timeout(HELD_AFTER, &mut answer).await {
+        if let Ok(answer) = timeout(STALLED_AFTER, &mut answer).await {
             answer?;
             return Ok(true);
         }
 
         tracing::debug!("a new connection has not answered yet; a pooler may be full");
-        change(pool, State::note_held);
+        change(pool, State::note_stalled);
         if !is_needed(pool, attempt) {
             return Ok(false);
         }

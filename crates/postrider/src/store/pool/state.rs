@@ -12,6 +12,7 @@ use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
+use super::Purpose;
 use super::demand::{Demand, InUse};
 use crate::Error;
 use crate::connect::FullPauses;
@@ -20,15 +21,6 @@ use crate::store::KeptPlans;
 /// How many connections beyond the limit the renewals of a reservation may hold. The second serves
 /// while the response on the first is late.
 const RENEWALS_MAX: usize = 2;
-
-/// What a connection is taken for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Purpose {
-    Renewal,
-    Work,
-    /// A statement that an idle engine sends too.
-    Background,
-}
 
 /// A connection that is set up, and has answered.
 pub(crate) struct Open {
@@ -45,7 +37,7 @@ pub(super) enum Trouble {
     /// The server said that it is full.
     Full,
     /// The login was accepted but nothing is answered, as by a full pooler in session mode.
-    Held,
+    Stalled,
     /// Any other error.
     Failed,
 }
@@ -284,7 +276,7 @@ impl State {
     /// How many attempts should run. While callers wait out a refusal, one is enough to learn that
     /// it has ended.
     fn attempts_wanted(&self) -> usize {
-        let is_waiting_out = self.paused_until.is_some() || self.trouble == Some(Trouble::Held);
+        let is_waiting_out = self.paused_until.is_some() || self.trouble == Some(Trouble::Stalled);
         if is_waiting_out { self.wanted().min(1) } else { self.wanted() }
     }
 
@@ -325,8 +317,8 @@ impl State {
         is_needed
     }
 
-    pub(super) fn note_held(&mut self) {
-        self.trouble = Some(Trouble::Held);
+    pub(super) fn note_stalled(&mut self) {
+        self.trouble = Some(Trouble::Stalled);
     }
 
     pub(super) fn note_opened(

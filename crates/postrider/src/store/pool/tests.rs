@@ -32,9 +32,11 @@ async fn wait_for(store: &Store, what: &str, holds: impl Fn(&State) -> bool) {
     wait_until(what, PATIENCE, check).await;
 }
 
-async fn wait_held(store: &Store) {
-    wait_for(store, "a new connection is held", |state| state.trouble() == Some(Trouble::Held))
-        .await;
+async fn wait_stalled(store: &Store) {
+    wait_for(store, "a new connection has stalled", |state| {
+        state.trouble() == Some(Trouble::Stalled)
+    })
+    .await;
 }
 
 #[tokio::test]
@@ -122,7 +124,7 @@ async fn a_caller_of_an_exhausted_pool_is_told_so_in_the_end() {
 }
 
 #[tokio::test]
-async fn a_caller_takes_a_returned_connection_while_a_pooler_holds_the_new_one() {
+async fn a_caller_takes_a_returned_connection_while_a_pooler_stalls_the_new_one() {
     let db = TestDatabase::create().await;
     let pooler = Proxy::as_session_pooler(&db.url(), 1).await;
     let url = pooler.url_through(&db.url());
@@ -133,7 +135,7 @@ async fn a_caller_takes_a_returned_connection_while_a_pooler_holds_the_new_one()
         let id = backend(&first).await;
 
         let (second, ()) = futures_util::join!(store.connection(), async {
-            wait_held(&store).await;
+            wait_stalled(&store).await;
             drop(first);
         });
         assert_eq!(store.pool.size(), 1);

@@ -127,7 +127,7 @@ async fn an_operator_has_the_last_word_on_a_pause() {
     assert_eq!(fixture.paused_schedules().await, NONE);
     assert_eq!(fixture.found_by("dropped").await, NONE);
 
-    // A pause holds whether it comes before the app's own or on top of it.
+    // A pause lasts whether it comes before the app's own or on top of it.
     for is_before in [true, false] {
         admin.resume_periodic("purge").await.unwrap();
         declare_with().await.unwrap();

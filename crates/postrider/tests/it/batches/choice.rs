@@ -9,7 +9,7 @@ use crate::fixture::Fixture;
 
 /// The arguments of a claim for eight jobs, from the third on.
 const ONE_OF_EACH_KEY: &str = "8, 0, false, null";
-const RUNS: &str = "8, 0, true, null";
+const SERIES: &str = "8, 0, true, null";
 const AS_OWNER: &str = "8, 0, true, '{}'";
 
 /// Fans out each text as one row of jobs, whose keys are its letters.
@@ -40,14 +40,14 @@ async fn started(fixture: &Fixture, change: &str, arguments: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_oldest_jobs_start_as_far_as_there_is_room_and_an_owner_gets_whole_rows() {
-    for (rows, one_of_each_key, runs, as_owner) in [
+    for (rows, one_of_each_key, series, as_owner) in [
         (&["abc", "ad"], "abcd", "abcad", "abcad"),
         (&["abcdefgh", "i"], "abcdefgh", "abcdefgh", "abcdefgh"),
         (&["ab", "cdefghij"], "abcdefgh", "abcdefgh", "ab"),
     ] {
         let fixture = rows_of(rows).await;
         assert_eq!(started(&fixture, "", ONE_OF_EACH_KEY).await, one_of_each_key);
-        assert_eq!(started(&fixture, "", RUNS).await, runs);
+        assert_eq!(started(&fixture, "", SERIES).await, series);
         assert_eq!(started(&fixture, "", AS_OWNER).await, as_owner);
     }
 }
@@ -57,7 +57,7 @@ async fn no_job_starts_past_a_lock_a_failure_or_a_hold_of_its_key() {
     let fixture = rows_of(&["abc", "dae"]).await;
     let other = fixture.db.client().await;
 
-    for arguments in [RUNS, AS_OWNER] {
+    for arguments in [SERIES, AS_OWNER] {
         other
             .batch_execute("begin; select from postrider.job where id = 1 for update")
             .await
@@ -74,7 +74,7 @@ async fn no_job_starts_past_a_lock_a_failure_or_a_hold_of_its_key() {
     let admin = fixture.admin().await;
     for (key, expected) in [("z", "abcdae"), ("a", "bcde")] {
         admin.pause_key(KeyRef { subscription: "s", tenant: "", key }, "repair").await.unwrap();
-        assert_eq!(started(&fixture, "", RUNS).await, expected);
+        assert_eq!(started(&fixture, "", SERIES).await, expected);
         assert_eq!(started(&fixture, "", AS_OWNER).await, expected);
     }
 }
@@ -91,7 +91,7 @@ async fn no_job_starts_while_another_lease_has_its_key() {
     let fixture = rows_of(&["abcdefgh", "ihj"]).await;
     let request = PullRequest { events_max: 8, ..PullRequest::default() };
     assert_eq!(fixture.admin().await.pull("s", &request).await.unwrap().len(), 8);
-    assert_eq!(started(&fixture, "", RUNS).await, "ij");
+    assert_eq!(started(&fixture, "", SERIES).await, "ij");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -110,7 +110,7 @@ async fn a_row_that_is_newer_than_the_claim_starts_and_sets_no_key_apart() {
     fan_out(&fixture).await;
 
     let sql = format!(
-        "select cardinality(job_ids) from postrider.choose_by_key(1, '{{}}', {RUNS}, now())"
+        "select cardinality(job_ids) from postrider.choose_by_key(1, '{{}}', {SERIES}, now())"
     );
     let jobs: i32 = claimer.query_one(&sql, &[]).await.unwrap().get(0);
     assert_eq!(jobs, 2);

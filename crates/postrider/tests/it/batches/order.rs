@@ -265,7 +265,7 @@ async fn a_flood_of_one_key_lets_the_others_pass() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_claim_reads_as_much_of_a_large_backlog_as_of_a_small_one() {
     let fixture = declared(&[ordered(1).batch(2).sink(SinkKind::Pull, Settings::default())]).await;
-    // A plan that is made for the empty table must hold for the backlog.
+    // A plan that is made for the empty table must suit the backlog.
     fixture.sql("analyze postrider.job").await;
 
     let mut rows_read = Vec::new();

@@ -86,7 +86,7 @@ impl Model<'_> {
         self.leased.retain(|_, run| !run.is_empty());
     }
 
-    /// Gives back one of a key's leased events in some way, and with it those that follow.
+    /// Gives back one of a key's leased events in some way, and with it those that come after it.
     async fn give_back(&mut self, key: &str, rng: &mut Rng) {
         let run = self.leased.get_mut(key).unwrap();
         let at = rng.below(run.len());

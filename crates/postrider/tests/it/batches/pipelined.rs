@@ -1,4 +1,5 @@
-//! Pipelined subscriptions: a key's run travels under one lease, and nothing overtakes a refusal.
+//! Pipelined subscriptions: a key's series travels under one lease, and nothing overtakes a
+//! refusal.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -35,7 +36,7 @@ pub(super) async fn backlog(subscription: &Subscription, keys: &[&str], count: u
 /// A broker that refuses some subjects once each, and stores all others.
 #[derive(Default)]
 pub(super) struct Broker {
-    takes_runs: bool,
+    takes_series: bool,
     refusing: Mutex<Vec<String>>,
     /// The key whose destination does not exist.
     pub(super) missing: Mutex<Option<&'static str>>,
@@ -49,18 +50,18 @@ pub(super) struct Broker {
 }
 
 impl Broker {
-    fn new(refused: &[&str], takes_runs: bool) -> Self {
+    fn new(refused: &[&str], takes_series: bool) -> Self {
         let refusing = Vec::from_iter(refused.iter().map(ToString::to_string)).into();
-        Self { takes_runs, refusing, ..Self::default() }
+        Self { takes_series, refusing, ..Self::default() }
     }
 
-    pub(super) fn refusing(subjects: &[&str], takes_runs: bool) -> Arc<Self> {
-        Arc::new(Self::new(subjects, takes_runs))
+    pub(super) fn refusing(subjects: &[&str], takes_series: bool) -> Arc<Self> {
+        Arc::new(Self::new(subjects, takes_series))
     }
 
     /// Returns a broker whose gate is closed.
-    pub(super) fn hanging(refused: &[&str], takes_runs: bool) -> Arc<Self> {
-        Arc::new(Self { gate: Some(Gate::closed()), ..Self::new(refused, takes_runs) })
+    pub(super) fn hanging(refused: &[&str], takes_series: bool) -> Arc<Self> {
+        Arc::new(Self { gate: Some(Gate::closed()), ..Self::new(refused, takes_series) })
     }
 
     pub(super) fn gate(&self) -> &Gate {
@@ -132,12 +133,12 @@ impl Sink for Broker {
     }
 
     fn takes_runs(&self) -> bool {
-        self.takes_runs
+        self.takes_series
     }
 
     /// As with the real sinks, so that the tests cover both places for calls.
     fn is_portable(&self) -> bool {
-        !self.takes_runs
+        !self.takes_series
     }
 
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
@@ -150,7 +151,7 @@ pub(super) fn to_broker(on_failure: OnFailure) -> Subscription {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_claim_carries_the_runs_of_a_batch() {
+async fn one_claim_carries_the_series_of_a_batch() {
     let fixture = backlog(&to_broker(OnFailure::Block), &["a", "b"], 100).await;
     let broker = Broker::refusing(&[], false);
     let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
@@ -164,7 +165,7 @@ async fn one_claim_carries_the_runs_of_a_batch() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nothing_overtakes_an_event_that_the_broker_refuses_in_the_middle_of_a_run() {
+async fn nothing_overtakes_an_event_that_the_broker_refuses_in_the_middle_of_a_series() {
     for (on_failure, sent, exception) in [
         (OnFailure::Block, &[1, 2, 3, 3, 4, 5][..], "a:3 completed after 2"),
         (OnFailure::Park, &[1, 2, 3, 3, 4, 5], "a:3 completed after 2"),
@@ -193,7 +194,7 @@ async fn nothing_overtakes_an_event_that_the_broker_refuses_in_the_middle_of_a_r
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_sink_that_takes_runs_gets_them_whole_and_again_from_a_refusal() {
+async fn a_sink_that_takes_series_gets_them_whole_and_again_from_a_refusal() {
     let fixture = backlog(&to_broker(OnFailure::Block), &["a", "b"], 4).await;
     let broker = Broker::refusing(&["a:2"], true);
     let engine = fixture.engine().sink(broker.sink_type()).start().await.unwrap();
@@ -207,7 +208,7 @@ async fn a_sink_that_takes_runs_gets_them_whole_and_again_from_a_refusal() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn long_runs_leave_a_sink_room_for_other_keys() {
+async fn long_series_leave_a_sink_room_for_other_keys() {
     let fixture = backlog(&to_broker(OnFailure::Block), &[], 0).await;
     let gate = Gate::closed();
     let broker = Arc::new(Broker { gate: Some(gate.clone()), ..Broker::default() });
@@ -242,7 +243,7 @@ async fn long_runs_leave_a_sink_room_for_other_keys() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_handler_gets_the_jobs_of_a_run_one_after_another() {
+async fn a_handler_gets_the_jobs_of_a_series_one_after_another() {
     let subscription = pipelined(OnFailure::Block, 2);
     let fixture = declared(std::slice::from_ref(&subscription)).await;
     record(&fixture, mixed(0..500)).await;
@@ -275,7 +276,7 @@ async fn a_handler_gets_the_jobs_of_a_run_one_after_another() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_batch_handler_applies_runs_exactly_once_in_one_transaction() {
+async fn a_batch_handler_applies_series_exactly_once_in_one_transaction() {
     let subscription = pipelined(OnFailure::Block, 2);
     let fixture = backlog(&subscription, &["a", "b"], 4).await;
     fixture.sql("create table public.booked (n serial, subject text, tx xid8)").await;
@@ -310,7 +311,7 @@ async fn a_batch_handler_applies_runs_exactly_once_in_one_transaction() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_handler_gets_no_runs_unless_its_own_declaration_is_pipelined() {
+async fn a_handler_gets_no_series_unless_its_own_declaration_is_pipelined() {
     let fixture = backlog(&pipelined(OnFailure::Block, 2).version(2), &["a"], 3).await;
     let older = eager("s", &["a.b"], 2).in_order(OnFailure::Block).batch(10);
 
@@ -331,7 +332,7 @@ fn to_pull() -> Subscription {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_refusal_takes_the_rest_of_its_run_back_from_a_pull_client() {
+async fn a_refusal_takes_the_rest_of_its_series_back_from_a_pull_client() {
     let fixture = backlog(&to_pull(), &["a", "b"], 3).await;
     let admin = fixture.admin().await;
     let pulled = admin.pull("s", &waiting_pull()).await.unwrap();
@@ -396,7 +397,7 @@ async fn a_lost_lease_repeats_its_stretch_in_order() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backlog_of_runs_goes_singly_once_pipelining_is_turned_off() {
+async fn a_backlog_of_series_goes_singly_once_pipelining_is_turned_off() {
     let fixture = backlog(&to_pull(), &["a", "b"], 3).await;
     let strict = eager("s", &["a.b"], 5).in_order(OnFailure::Block).batch(500);
     let admin = fixture.admin().await;

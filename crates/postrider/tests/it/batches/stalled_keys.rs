@@ -1,4 +1,4 @@
-//! A key that cannot go on holds up no other, is listed, and can be skipped.
+//! A key that cannot go on blocks no other, is listed, and can be skipped.
 
 use std::sync::Arc;
 

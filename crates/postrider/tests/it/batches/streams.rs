@@ -1,4 +1,4 @@
-//! Streams: a key's run goes on from one lease to the next, in the memory of the owner.
+//! Streams: a key's series goes on from one lease to the next, in the memory of the owner.
 
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ async fn with_two_leases(broker: &Arc<Broker>, leases: [&str; 2]) -> (Fixture, H
 
 /// Starts an engine whose broker hangs in its first call, with 1,000 jobs of the key `a` from its
 /// own lane. That lane has 1,600.
-async fn with_a_run_apart(broker: &Arc<Broker>) -> (Fixture, Handle) {
+async fn with_a_series_apart(broker: &Arc<Broker>) -> (Fixture, Handle) {
     let fixture = backlog(&to_broker(OnFailure::Block), &["a"], 1600).await;
     let admin = fixture.admin().await;
     let key = KeyRef { subscription: "s", tenant: "", key: "a" };
@@ -56,13 +56,13 @@ fn count(leases: [&str; 2]) -> i64 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_later_lease_overtakes_no_refusal_whether_it_was_in_the_line_or_on_its_way() {
-    for (refused, takes_runs, sent) in [
+    for (refused, takes_series, sent) in [
         ("a:1", false, &[1, 1, 2, 3, 4][..]),
         ("a:2", false, &[1, 2, 2, 3, 4]),
         ("a:3", false, &[1, 2, 3, 3, 4]),
         ("a:2", true, &[1, 2, 2, 3, 4]),
     ] {
-        let broker = Broker::hanging(&[refused], takes_runs);
+        let broker = Broker::hanging(&[refused], takes_series);
         let (fixture, engine) = with_two_leases(&broker, ["a:1 b:1 a:2", "a:3 b:2 a:4"]).await;
         broker.gate().open();
         fixture.wait_finished().await;
@@ -98,7 +98,7 @@ async fn a_later_lease_is_not_settled_before_the_earlier_jobs_of_its_keys() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_run_goes_on_beside_a_key_that_is_set_apart() {
+async fn a_series_goes_on_beside_a_key_that_is_set_apart() {
     let broker = Broker::hanging(&["a:1"], false);
     let (fixture, engine) = with_two_leases(&broker, ["a:1", "b:1"]).await;
     let key = KeyRef { subscription: "s", tenant: "", key: "p" };
@@ -114,10 +114,10 @@ async fn a_run_goes_on_beside_a_key_that_is_set_apart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_run_goes_on_in_its_own_lane_and_overtakes_no_refusal() {
+async fn a_series_goes_on_in_its_own_lane_and_overtakes_no_refusal() {
     for refused in [1, 500, 1000, 1001] {
         let broker = Broker::hanging(&[&format!("a:{refused}")], false);
-        let (fixture, engine) = with_a_run_apart(&broker).await;
+        let (fixture, engine) = with_a_series_apart(&broker).await;
         broker.gate().open();
         fixture.wait_finished().await;
         engine.shutdown().await;
@@ -128,9 +128,9 @@ async fn a_run_goes_on_in_its_own_lane_and_overtakes_no_refusal() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_run_in_its_own_lane_leaves_room_for_other_keys() {
+async fn a_series_in_its_own_lane_leaves_room_for_other_keys() {
     let broker = Broker::hanging(&[], false);
-    let (fixture, engine) = with_a_run_apart(&broker).await;
+    let (fixture, engine) = with_a_series_apart(&broker).await;
 
     // Ends gather for 100 ms. So the first call is settled at once, which gives the lane a turn.
     let aged = "select count(*) from postrider.lease where now() - claimed_at > '200 ms'";

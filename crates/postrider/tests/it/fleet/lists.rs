@@ -1,4 +1,4 @@
-//! Reading the list, and following it.
+//! Reading the list, and tracking it.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A replay is not held up by one key, holds up no writer, and forgets nothing too early.
+//! A replay is not blocked by one key, blocks no writer, and forgets nothing too early.
 
 use postrider::OnFailure;
 use postrider::admin::{BacklogScope, KeyRef, ReplayAction, Since};

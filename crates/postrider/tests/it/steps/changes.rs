@@ -79,7 +79,7 @@ async fn a_renamed_step_holds_its_job_until_mended_code_arrives() {
         "k: 1 job is held, because the code differs from the stored steps"
     );
 
-    // No time passes, and the held run has not made the job need its version.
+    // No time passes, and the held run has not made the job need its workflow version.
     assert_eq!(fixture.strictly(NOTHING, 1, charges).await, r#"completed 1 "done""#);
     assert_eq!(fixture.record_of_job().await, ["charge", "rest", "ship"]);
     assert!(admin.attention().await.unwrap().items.is_empty());

@@ -215,7 +215,8 @@ async fn parents_whose_children_are_in_order_behind_each_other_are_reported_unti
         enqueue('k', '["a"]', key => 'd')"#;
     fixture.sql(start).await;
     worker().run_due().await.unwrap();
-    // Choosing the child to watch is no due work, so the run may end before the engine has done it.
+    // Choosing the child to watch is no due work, so the single run may end before the engine has
+    // done it.
     fixture.sql("select finish_groups(0)").await;
 
     let admin = fixture.admin().await;

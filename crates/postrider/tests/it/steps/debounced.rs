@@ -135,7 +135,7 @@ async fn only_a_strict_worker_waits_for_a_suspended_predecessor_and_only_for_tha
 #[tokio::test]
 async fn the_job_with_the_newest_arguments_survives_even_if_it_is_the_older_one() {
     let fixture = declared().await;
-    // Job 2 follows job 1, and a worker has just claimed it when version 3 goes to job 1.
+    // Job 2 comes after job 1, and a worker has just claimed it when version 3 goes to job 1.
     let step = |id| {
         format!(
             "delete from job_step; insert into job_step

@@ -11,7 +11,7 @@ use crate::process::Process;
 #[path = "../../../examples/order_process.rs"]
 mod order_process;
 
-/// Holds the transaction that inserts a row whose table and text match `trap`.
+/// Blocks the transaction that inserts a row whose table and text match `trap`.
 const TRAP: &str = "create table trap as select '' as pattern;
     create function trap() returns trigger language plpgsql as $$ begin
       perform pg_advisory_xact_lock(49) from public.trap where tg_table_name || new::text ~ pattern;

@@ -1,4 +1,4 @@
-//! A job remembers the versions that have run it, and its cancellation can be compensated.
+//! A job remembers the workflow versions that have run it, and its cancellation can be compensated.
 
 use std::time::Duration;
 
@@ -55,7 +55,7 @@ async fn a_job_that_waits_for_a_running_worker_of_its_version_is_no_concern() {
     worker.shutdown().await;
 }
 
-/// Runs the due jobs with version 1, in a strict worker that continues after a rollback.
+/// Runs the due jobs with workflow version 1, in a strict worker that continues after a rollback.
 async fn roll_back(fixture: &Fixture, names: &'static [&'static str]) {
     let handler = move |job: Job<Value>| async move { steps(&job, names).await };
     let worker = fixture.worker(kind(), handler).strict(true).continue_after_rollback(true);

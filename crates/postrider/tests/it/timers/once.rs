@@ -5,7 +5,7 @@ use std::time::Duration;
 use postrider::admin::Timer;
 use postrider_testkit::by_tier;
 
-use super::{SET, TABLE, WAITING, assert_follows, timed, with_kind};
+use super::{SET, TABLE, WAITING, assert_tracks, timed, with_kind};
 use crate::fixture::Fixture;
 use crate::maintenance::keeper;
 
@@ -45,7 +45,7 @@ async fn no_repair_repeats_a_run_or_a_cancelled_job_whose_history_has_expired() 
 
     // A time that is set again has another run, although it is the same.
     let again = "delete from t where id = 12; insert into t values (12, '2090-01-02Z')";
-    assert_follows(&fixture, &[(again, &["t:12  2090-01-02"])]).await;
+    assert_tracks(&fixture, &[(again, &["t:12  2090-01-02"])]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -65,7 +65,7 @@ async fn a_time_is_forgotten_after_a_month_and_then_gets_no_job_either() {
 
     let later =
         "select postrider.set_timer('k', 't', 'at', after => '60 days', include_past => true)";
-    assert_follows(&fixture, &[(later, &["t:2  2090-03-03"])]).await;
+    assert_tracks(&fixture, &[(later, &["t:2  2090-03-03"])]).await;
 }
 
 #[tokio::test]
@@ -82,7 +82,7 @@ async fn a_timer_of_the_previous_release_repeats_no_run_that_it_has_forgotten() 
     assert_eq!(fixture.found_by("timers").await, [unsure]);
 
     let sooner = SET.replace("1 day", "1 minute");
-    assert_follows(&fixture, &[(&sooner, &["t:2 a 2090-01-01"])]).await;
+    assert_tracks(&fixture, &[(&sooner, &["t:2 a 2090-01-01"])]).await;
 
     // From now on it remembers.
     fixture.sql("delete from postrider.job").await;
@@ -107,7 +107,7 @@ async fn a_driver_that_drops_microseconds_has_changed_nothing() {
     }
 
     let changed = "update t set at = at + interval '1 millisecond'";
-    assert_follows(&fixture, &[(changed, &["t:1 a now", "t:2 a 2090-01-01"])]).await;
+    assert_tracks(&fixture, &[(changed, &["t:1 a now", "t:2 a 2090-01-01"])]).await;
     assert!(!fixture.texts(keys).await.contains(&before[0]));
 }
 
@@ -130,7 +130,7 @@ async fn a_time_that_has_long_passed_is_skipped_if_the_timer_says_so() {
             &["t:1  now", "t:4  2091-01-01"],
         ),
     ];
-    assert_follows(&fixture, &steps).await;
+    assert_tracks(&fixture, &steps).await;
 
     let deadlines =
         "select (j.start_by - t.at)::text from postrider.job j join t on j.key = 't:' || t.id";
@@ -183,7 +183,7 @@ async fn another_zone_moves_waiting_jobs_and_repeats_none() {
         (2, '2090-01-02 20:00')";
     fixture.sql(&format!("{}; {rows}; {RUN}", set("UTC"))).await;
 
-    assert_follows(&fixture, &[(&set("America/Denver"), &["t:2  2090-01-02"])]).await;
+    assert_tracks(&fixture, &[(&set("America/Denver"), &["t:2  2090-01-02"])]).await;
 }
 
 #[tokio::test]
@@ -195,7 +195,7 @@ async fn a_column_that_is_converted_in_another_zone_repeats_no_run() {
     fixture.sql(&format!("{set}; {rows}; {RUN}")).await;
 
     let convert = "alter table t alter at type timestamptz using at at time zone 'America/Denver'";
-    assert_follows(&fixture, &[(&format!("{convert}; {set}"), &["t:2  2090-01-02"])]).await;
+    assert_tracks(&fixture, &[(&format!("{convert}; {set}"), &["t:2  2090-01-02"])]).await;
 }
 
 #[tokio::test]

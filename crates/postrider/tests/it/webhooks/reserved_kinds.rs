@@ -58,7 +58,7 @@ async fn a_delivery_without_an_event_ends_with_its_first_attempt() {
     let stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;
     stage.endpoint(&receiver).await;
-    // As earlier versions let anybody enqueue it.
+    // As earlier releases let anybody enqueue it.
     let enqueue = "with job as (
           insert into postrider.job
             (due_at, created_at, subscription_id, origin, priority, tenant, arguments, key, lane_id)

@@ -1,7 +1,7 @@
 //! A single run in one database: an ordinary engine, which stops when it is idle.
 //!
-//! The engine's loops for maintenance begin only after some seconds, which a run may not last. So
-//! the run itself does a round of each. It waits out an outage until its deadline.
+//! The engine's loops for maintenance begin only after some seconds, which a single run may not
+//! last. So the single run itself does a round of each. It waits out an outage until its deadline.
 
 use std::time::Duration;
 
@@ -19,12 +19,12 @@ use crate::{Database, Error, ErrorKind};
 
 /// The pause after an outage, and after a round of housekeeping that left work.
 const AGAIN: Duration = Duration::from_secs(1);
-/// The most rounds of housekeeping. A backup can lock a partition for longer than any run.
+/// The most rounds of housekeeping. A backup can lock a partition for longer than any single run.
 const HOUSEKEEPING_ROUNDS_MAX: usize = 10;
-/// How long the search for the next work may delay the end of a run.
+/// How long the search for the next work may delay the end of a single run.
 const OUTLOOK_WITHIN: Duration = Duration::from_secs(15);
 
-/// The deadline of a run, or an earlier stop.
+/// The deadline of a single run, or an earlier stop.
 pub(super) struct Cutoff {
     deadline: Instant,
     is_stopped: watch::Sender<bool>,
@@ -50,7 +50,7 @@ impl Cutoff {
         }
     }
 
-    /// Fails a run that never started, unless it was asked to stop.
+    /// Fails a single run that never started, unless it was asked to stop.
     pub(super) fn require_stop(&self, database: &Database) -> Result<(), Error> {
         if *self.is_stopped.borrow() {
             return Ok(());
@@ -62,15 +62,15 @@ impl Cutoff {
     }
 }
 
-/// How a run has left one or more databases.
+/// How a single run has left one or more databases.
 #[derive(Clone, Copy)]
-pub(super) struct RunEnd {
+pub(super) struct SingleRunEnd {
     is_finished: bool,
     next_due_at: Option<OffsetDateTime>,
     has_untaken_work: bool,
 }
 
-impl RunEnd {
+impl SingleRunEnd {
     pub(super) const NOTHING_DUE: Self =
         Self { is_finished: true, next_due_at: None, has_untaken_work: false };
 
@@ -98,10 +98,11 @@ impl RunEnd {
     }
 }
 
-pub(super) async fn run(mut parts: EngineParts, cutoff: &Cutoff) -> Result<RunEnd, Error> {
+pub(super) async fn run(mut parts: EngineParts, cutoff: &Cutoff) -> Result<SingleRunEnd, Error> {
     parts.config.is_single_run = true;
 
-    // The start is not cut off, because the next run would take its open session for a crash.
+    // The start is not cut off, because the next single run would take its open session for a
+    // crash.
     let engine = lifecycle::start(parts.clone()).boxed().await?;
     let work = Work::of(engine.observer(), &parts);
 
@@ -118,7 +119,11 @@ pub(super) async fn run(mut parts: EngineParts, cutoff: &Cutoff) -> Result<RunEn
         parts.store.mark_single_run(session).await?;
 
         let next_due_at = work.outlook().await?.next_due_at;
-        Ok(RunEnd { is_finished, next_due_at, has_untaken_work: work.report_untaken().await? })
+        Ok(SingleRunEnd {
+            is_finished,
+            next_due_at,
+            has_untaken_work: work.report_untaken().await?,
+        })
     };
     timeout(OUTLOOK_WITHIN, concluding.boxed()).await.map_err(|_| parts.direct.silent())?
 }
@@ -139,7 +144,7 @@ async fn finish(work: &Work, maintains: bool) -> Result<(), Error> {
     let housekeeping = despite(Error::is_server_outage, || keep_house(engine).boxed()).await;
     until_idle().await?;
 
-    // Alerts judge what the run has left. A new one can add a job for the alert webhook.
+    // Alerts judge what the single run has left. A new one can add a job for the alert webhook.
     despite(Error::is_transient, || measure(engine).boxed()).await?;
     until_idle().await.and(housekeeping)
 }

@@ -14,7 +14,7 @@ use crate::store::{Outlook, OutlookRequest};
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// The work that a run waits for.
+/// The work that a single run waits for.
 pub(super) struct Work {
     pub(super) engine: Observer,
     /// The subscriptions and job kinds that the engine has handlers for.
@@ -38,10 +38,10 @@ impl Work {
     pub(super) async fn until_idle(&self) -> Result<(), Error> {
         let pause_max = if self.is_test { PAUSE_MIN } else { PAUSE_MAX };
         let began = Instant::now();
-        let mut last_call = 0;
+        let mut last_wake_up = 0;
 
         while !self.is_idle().await? {
-            waits::round(&self.engine.store, &self.engine.signals, &mut last_call).await?;
+            waits::round(&self.engine.store, &self.engine.signals, &mut last_wake_up).await?;
             sleep((began.elapsed() / 10).clamp(PAUSE_MIN, pause_max)).await;
         }
         Ok(())
@@ -59,7 +59,7 @@ impl Work {
         self.engine.store.outlook(self.request()).await
     }
 
-    /// Warns of due work that the run cannot take, and returns whether there is any.
+    /// Warns of due work that the single run cannot take, and returns whether there is any.
     pub(super) async fn report_untaken(&self) -> Result<bool, Error> {
         let untaken = self.engine.store.untaken(self.request()).await?;
         if untaken.is_empty() {

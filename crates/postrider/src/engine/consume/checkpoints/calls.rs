@@ -124,7 +124,7 @@ pub(super) struct Ending {
     pub(super) ticket: Option<Ticket>,
     /// The calls that it has never awaited, or that began after its end.
     pub(super) unawaited: Vec<String>,
-    pub(super) has_followers: bool,
+    pub(super) has_later_calls: bool,
 }
 
 pub(super) struct Calls {

@@ -177,8 +177,8 @@ impl<C: Caller> Judge<'_, C> {
                 self.run.suspension.get_or_init(|| Suspension::Until(Instant::now()));
                 self.reply(ticket, Reply::Halted(StepHalt::Suspended));
             }
-            Request::End { unawaited, has_followers } => {
-                self.end(Ending { ticket, unawaited, has_followers });
+            Request::End { unawaited, has_later_calls } => {
+                self.end(Ending { ticket, unawaited, has_later_calls });
             }
             Request::Unawaited { name } => {
                 let admitted = self.judge_unawaited(&name).await;
@@ -474,9 +474,9 @@ impl<C: Caller> Judge<'_, C> {
         }
 
         // The run that has stored a step has gone on behind it, unless it broke off.
-        let was_followed =
+        let has_gone_on =
             kind == Kind::Step && matches!(rank, Rank::Stored(_)) && !self.run.is_retry;
-        if self.calls.record.has_branches() && self.calls.may_be_new(rank) && !was_followed {
+        if self.calls.record.has_branches() && self.calls.may_be_new(rank) && !has_gone_on {
             self.run.log.note_step(true, true);
         }
         self.reply(ticket, Reply::Finished { result, order });
@@ -537,7 +537,7 @@ impl<C: Caller> Judge<'_, C> {
         self.turns.note_result();
     }
 
-    /// Lets the running steps of a race's losers end without holding up or failing the job.
+    /// Lets the running steps of a race's losers end without delaying or failing the job.
     fn end_race(&mut self, name: &str, winner: Option<String>) {
         self.calls.end_race(name, winner);
 

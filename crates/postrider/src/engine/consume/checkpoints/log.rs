@@ -51,7 +51,7 @@ struct LogState {
     unsent_bytes: usize,
     last_chunk: i32,
     /// Whether the run is still catching up with its stored steps. An earlier run has logged what
-    /// comes before one of those, so entries are held back.
+    /// comes before one of those, so entries are kept in memory.
     is_repeating: bool,
     /// The entries that were left out for that reason, as far as there is room.
     left_out: Vec<NewEntry>,
@@ -221,8 +221,8 @@ impl Checkpoints {
         }
     }
 
-    /// Stores what is left, and takes no further entries. Those that are held back are new too,
-    /// since no step has followed them.
+    /// Stores what is left, and takes no further entries. Those that are kept in memory are new
+    /// too, since no step has followed them.
     pub(in super::super) async fn close_log(self: &Arc<Self>) {
         {
             let mut state = self.log.state();

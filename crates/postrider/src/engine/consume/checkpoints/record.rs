@@ -19,7 +19,7 @@ use crate::store::StoredRecord;
 
 /// How long an idle handler has to ask for the unvisited steps, besides twice the outline's lag.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// A call within this time of a reply counts as following it.
+/// A call within this time of a reply counts as a reaction to it.
 const PROMPT: Duration = Duration::from_millis(100);
 const LAG_MAX: Duration = Duration::from_secs(60);
 /// The most names in each list of the outline, since steps that fail have no limit.
@@ -27,7 +27,7 @@ const NAMES_MAX: usize = 2_000;
 const DIFFERENCES_MAX: usize = 20;
 
 pub(super) struct Record {
-    /// The version of the run's code.
+    /// The workflow version of the run's code.
     version: i32,
     /// Whether new work waits until no step is unvisited.
     pub(super) blocks: bool,

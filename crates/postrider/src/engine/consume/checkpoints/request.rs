@@ -83,8 +83,8 @@ pub(in super::super) enum Request {
     /// reply follows when none is open, and new calls may begin after it.
     End {
         unawaited: Vec<String>,
-        /// Whether it has returned, in a library that has let further calls follow those.
-        has_followers: bool,
+        /// Whether it has returned, in a library that has let further calls come after those.
+        has_later_calls: bool,
     },
     /// A step has failed, and the handler has returned without looking at that.
     Unawaited {

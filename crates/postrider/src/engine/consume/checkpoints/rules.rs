@@ -1,4 +1,4 @@
-//! The rules for a handler's steps, with the words of each refusal. They hold for all languages,
+//! The rules for a handler's steps, with the words of each refusal. They apply to all languages,
 //! whose libraries only pass on the verdict.
 
 use std::collections::{BTreeSet, HashSet};
@@ -48,7 +48,7 @@ impl Rules<'_> {
         Ok(self.check_nesting(call)?.or(late))
     }
 
-    /// Returns why a call that the engine holds cannot go on.
+    /// Returns why a call that waits in the engine cannot go on.
     pub(super) fn halt_of(&self, call: &Call) -> Option<StepHalt> {
         match call.stage {
             Stage::Running { .. } => None,
@@ -148,7 +148,7 @@ impl Rules<'_> {
     fn check_handler_runs(&self, call: &Call) -> Verdict {
         match self.calls.ending.as_ref().filter(|_| !self.outlasts_handler(call)) {
             None => Ok(None),
-            Some(ending) if ending.has_followers && !self.run.is_strict => {
+            Some(ending) if ending.has_later_calls && !self.run.is_strict => {
                 let warning = "begins after its handler has returned. With `strict`, it is refused";
                 Ok(self.warning(&call.name, warning))
             }
@@ -291,7 +291,8 @@ pub(in super::super) fn warning_of_timeout(run: &Checkpoints) -> Option<String> 
     would_renew.then(|| first_warning(run, "timeout", problem))?
 }
 
-/// Returns a warning for a job that is held, because the version that it needs is rolled back.
+/// Returns a warning for a job that is held, because the workflow version that it needs is rolled
+/// back.
 pub(super) fn warning_of_rollback(run: &Checkpoints, difference: &Difference) -> Option<String> {
     let why = difference.describe();
     let problem = format!(

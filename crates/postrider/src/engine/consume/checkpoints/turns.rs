@@ -141,11 +141,11 @@ impl Turns {
     /// Returns how long an idle handler may take to ask for the stored steps, if the run waits for
     /// that.
     fn catching_up_until(&self, calls: &Calls) -> Option<Instant> {
-        let is_held_up = |call: &Call| {
+        let is_blocked = |call: &Call| {
             calls.is_blocked(call) || call.is_waiting() && calls.record.delays_suspension()
         };
         let is_idle = || self.needs_no_probes() || !calls.is_busy();
-        (calls.open.iter().any(is_held_up) && is_idle()).then(|| calls.record.deadline())
+        (calls.open.iter().any(is_blocked) && is_idle()).then(|| calls.record.deadline())
     }
 
     /// `is_early` says that the handler may be about to ask for something that comes first.

@@ -137,7 +137,8 @@ pub(crate) struct InFleet<'a> {
     database: &'a Origin,
 }
 
-/// The fields that a job has only after a run with steps, or in a later version than the first.
+/// The fields that a job has only after a run with steps, or in a later workflow version than the
+/// first.
 #[derive(Serialize)]
 pub(crate) struct StepFields {
     first_version: i32,

@@ -153,7 +153,7 @@ impl Worker<'_> {
             MessageType::Results => Request::Results { name, from: line.from },
             MessageType::Progress => Request::Progress(output),
             MessageType::End => {
-                Request::End { unawaited: line.unawaited, has_followers: line.followers }
+                Request::End { unawaited: line.unawaited, has_later_calls: line.followers }
             }
             MessageType::Unawaited => Request::Unawaited { name },
             MessageType::Rename => {

@@ -177,9 +177,9 @@ impl Admin {
         Ok(Some(neighbours_report(jobs)))
     }
 
-    /// Makes the jobs return unstarted that follow an unfinished one of `leased` in their run. Adds
-    /// those that the client has not named, so that it cannot acknowledge them later.
-    async fn hold_back(
+    /// Ends as unstarted the jobs that come after an unfinished one of `leased` in their series.
+    /// Adds those that the client has not named, so that it cannot acknowledge them later.
+    async fn return_rest_of_series(
         &self,
         leased: &mut Vec<(PulledLease, RetryState)>,
         ends: &mut Vec<AttemptEnd>,
@@ -219,7 +219,7 @@ impl Admin {
         let indexes: HashMap<&PulledLease, usize> = leases.iter().zip(0..).collect();
         let mut leased = self.store.leased_to_clients(&leases).await?;
         let mut ends = Vec::from_iter(leased.iter().map(|(lease, job)| end(indexes[lease], job)));
-        self.hold_back(&mut leased, &mut ends).await?;
+        self.return_rest_of_series(&mut leased, &mut ends).await?;
 
         // The receipts of one request get the same error, which may quote any of their jobs.
         let has_error = |end: &AttemptEnd| {

@@ -18,7 +18,7 @@ use super::receipt::Receipt;
 use super::request::{PullRequest, check};
 use crate::admin::{Admin, reserved, subscriptions};
 use crate::engine::claim::claimer::claim;
-use crate::engine::consume::consumer::mark_replay;
+use crate::engine::consume::outgoing::mark_replay;
 use crate::engine::settle::{AttemptEnd, AttemptResult, Decisions, Outage, write};
 use crate::model::job_context::delivery_key;
 use crate::model::scan_bounds::Scope;
@@ -332,20 +332,20 @@ impl Admin {
             let is_last_attempt = job.is_last_attempt();
             let receipt = Receipt { session, lease, lane: job.lane.map(|lane| lane.id) };
             let unstarted = AttemptResult::of(&job, AttemptEnd::Unstarted);
-            let run = unstarted.run();
-            if run.is_some_and(|run| interrupted.contains(&run)) {
+            let series = unstarted.series();
+            if series.is_some_and(|series| interrupted.contains(&series)) {
                 broken.add(&unstarted, Outage::default());
                 continue;
             }
 
             if let Some(end) = AttemptEnd::if_erased(&job) {
-                interrupted.extend(run);
+                interrupted.extend(series);
                 broken.add(&AttemptResult { end, ..unstarted }, Outage::default());
                 continue;
             }
 
             let discard = |error: String| {
-                interrupted.extend(run);
+                interrupted.extend(series);
                 let end = AttemptEnd::Outcome(Outcome::Discard(error));
                 broken.add(&AttemptResult { end, ..unstarted }, Outage::default());
             };

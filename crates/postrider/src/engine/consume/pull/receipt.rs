@@ -15,7 +15,7 @@ use crate::{Invalid, JobLease};
 pub struct Receipt {
     pub(super) session: Uuid,
     pub(super) lease: JobLease,
-    /// The event's lane, which earlier versions of Postrider need.
+    /// The event's lane, which earlier releases of Postrider need.
     pub(super) lane: Option<i64>,
 }
 

@@ -2,7 +2,7 @@
 //!
 //! It knows no database and reads no clock. Two rules keep the order:
 //!
-//! - A key has one queue. Only its first job is in a call, or a run from its front if the sink
+//! - A key has one queue. Only its first job is in a call, or a series from its front if the sink
 //!   keeps the order within a call.
 //! - When a job is not delivered, its key is *stopped*. The rest of its queue ends unstarted, and
 //!   so does every job of the key that arrives later. The stop lasts until those ends are written.
@@ -20,7 +20,7 @@ use super::policy::{self, COUNTED_MAX, KeyFacts, LineFacts, Place};
 const GATHER: Duration = Duration::from_millis(100);
 /// How long the ends of a whole lease wait for a fan-out to take them along.
 const RIDE_WAIT: Duration = Duration::from_millis(50);
-/// A line holds more than `LIMIT_SAFE` jobs only as far as their payloads fit into `BYTES_MAX`.
+/// A line has more than `LIMIT_SAFE` jobs only as far as their payloads fit into `BYTES_MAX`.
 const LIMIT_SAFE: usize = 2_000;
 const BYTES_MAX: usize = 32 * 1024 * 1024;
 /// A call takes no further job once it has payloads of this size, so that it fits into a timeout.
@@ -155,13 +155,13 @@ impl<J: Job> Line<J> {
         }
     }
 
-    /// Takes up to `most` jobs for a call. With `takes_runs`, each is followed by the rest of its
+    /// Takes up to `most` jobs for a call. With `takes_series`, each comes with the rest of its
     /// queue. New jobs join the next call, so a long queue delays no other key.
-    pub(super) fn next_call(&mut self, most: usize, takes_runs: bool) -> Vec<J> {
+    pub(super) fn next_call(&mut self, most: usize, takes_series: bool) -> Vec<J> {
         let mut jobs: Vec<J> = Vec::with_capacity(most.min(self.ready.len()));
         let mut bytes = 0;
         while jobs.len() < most && bytes < CALL_BYTES {
-            let last = jobs.last().filter(|_| takes_runs);
+            let last = jobs.last().filter(|_| takes_series);
             let next = last.and_then(|last| self.next_of(last.key()));
             let Some(next) = next.or_else(|| self.ready.pop_front()) else { break };
             bytes += next.bytes();

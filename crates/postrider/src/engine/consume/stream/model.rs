@@ -64,7 +64,7 @@ enum Round {
 struct World {
     dice: DefaultHasher,
     now: Instant,
-    takes_runs: bool,
+    takes_series: bool,
     line: Line<Event>,
     round: Round,
     call: Vec<Event>,
@@ -87,7 +87,7 @@ impl World {
         Self {
             dice,
             now: Instant::now(),
-            takes_runs: seed.is_multiple_of(2),
+            takes_series: seed.is_multiple_of(2),
             line: Line::new(LIMIT),
             round: Round::Idle,
             call: Vec::new(),
@@ -118,7 +118,7 @@ impl World {
     fn step_sink(&mut self, refuses: bool) {
         if self.call.is_empty() {
             let most = 1 + usize::try_from(self.below(8)).unwrap();
-            self.call = self.line.next_call(most, self.takes_runs);
+            self.call = self.line.next_call(most, self.takes_series);
             return;
         }
 
@@ -126,7 +126,7 @@ impl World {
         let mut refused = BTreeSet::new();
         for event in &mut call {
             if refused.contains(&event.key) || refuses && self.below(12) == 0 {
-                assert!(refused.insert(event.key) || self.takes_runs, "a key is twice in a call");
+                assert!(refused.insert(event.key) || self.takes_series, "a key is twice in a call");
                 continue;
             }
 

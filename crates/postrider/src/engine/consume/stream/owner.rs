@@ -1,8 +1,8 @@
 //! The task that keeps the streams of one session going whenever no fan-out does.
 //!
 //! A round writes the ends that are due, and then claims for each stream that has room and may have
-//! jobs. Its claims bring a backlog, the rows of other engines' fan-outs, and the runs of keys that
-//! have left the stream. Rounds take turns with those of the relay.
+//! jobs. Its claims bring a backlog, the rows of other engines' fan-outs, and the series of keys
+//! that have left the stream. Rounds take turns with those of the relay.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -43,7 +43,7 @@ pub(crate) struct Owner {
     pub(super) engine_rank: Rank,
     /// By subscription.
     streams: Mutex<BTreeMap<i32, Arc<Stream>>>,
-    /// Held during a round.
+    /// Locked during a round.
     pub(super) turn: Arc<tokio::sync::Mutex<Turn>>,
     /// Whether the session has gained or lost a stream since the worker last asked.
     has_new_owners: AtomicBool,

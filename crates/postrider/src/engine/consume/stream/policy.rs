@@ -34,7 +34,7 @@ pub(super) struct KeyFacts {
 pub(super) struct LineFacts {
     /// The number of jobs that wait behind another of their key.
     pub(super) waiting: usize,
-    /// The most jobs that the line holds.
+    /// The most jobs that the line may have.
     pub(super) limit: usize,
 }
 

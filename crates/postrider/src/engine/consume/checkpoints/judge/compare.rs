@@ -86,7 +86,7 @@ impl<C: Caller> Judge<'_, C> {
         Err(StepHalt::Suspended)
     }
 
-    /// Leaves a trace on a job that goes on with a lower version than has run it.
+    /// Leaves a trace on a job that goes on with a lower workflow version than has run it.
     pub(super) fn note_rollback(&mut self) {
         if let Some(difference) = self.run.lower_version().filter(|_| !self.run.is_rehearsal) {
             self.warn_of(difference, "`continue_after_rollback` allows that");

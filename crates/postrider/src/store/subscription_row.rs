@@ -1,13 +1,51 @@
-//! Encoding and decoding subscription rows. An invalid hand-edited value is an error.
+//! A subscription as it is stored, and its columns. An invalid hand-edited value is an error.
 
 use postrider_core::{
-    Backoff, Globs, Lanes, Policy, Priority, Rate, Settings, SinkKind, Source, Subscription,
+    Backoff, Exposure, Globs, Lanes, Policy, Priority, Rate, Settings, SinkKind, Source,
+    Subscription,
 };
+use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
+use super::event_type::{StoredType, matched};
 use crate::Error;
-use crate::store::subscription::StoredSubscription;
+
+/// A live subscription as it is stored.
+#[derive(Debug, Clone)]
+pub(crate) struct StoredSubscription {
+    pub(crate) id: i32,
+    /// The declaration, with its declared globs.
+    pub(crate) declared: Subscription,
+    /// The names that it had before, which still stand for it.
+    pub(crate) former_names: Vec<String>,
+    /// The globs in force.
+    pub(crate) globs: Globs,
+    /// The globs that live sessions have registered.
+    pub(crate) registered: Globs,
+    pub(crate) created_at: OffsetDateTime,
+    pub(crate) paused_at: Option<OffsetDateTime>,
+    pub(crate) filter_error: Option<String>,
+}
+
+impl StoredSubscription {
+    /// Whether it has or had this name.
+    pub(crate) fn is_named(&self, name: &str) -> bool {
+        self.declared.name == name || self.former_names.iter().any(|former| former == name)
+    }
+
+    /// Splits the matching types into delivered types and withheld internal types. `types` must be
+    /// sorted by name, and so is the result.
+    pub(crate) fn split<'a>(
+        &self,
+        types: &'a [StoredType],
+    ) -> (Vec<&'a StoredType>, Vec<&'a StoredType>) {
+        let external = self.declared.sink.is_external();
+        matched(types, &self.globs)
+            .into_iter()
+            .partition(|declared| !external || declared.exposure != Exposure::Internal)
+    }
+}
 
 /// Returns the values of the columns `sink` and `custom_sink`; see `sql/README.md`.
 pub(super) fn sink_columns(sink: SinkKind) -> (&'static str, Option<&'static str>) {
