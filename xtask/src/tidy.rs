@@ -1,8 +1,8 @@
 //! `cargo xtask tidy`: the rules of this project which no other tool checks.
 //!
 //! Each rule is a function from a file (or the manifests) to its problems, with a test that shows
-//! it failing on a bad sample. There is one escape hatch: SQL in a Rust string is accepted after a
-//! `// tidy: sql — REASON` comment.
+//! it failing on a bad sample. There are two escape hatches: SQL in a Rust string is accepted after
+//! a `// tidy: sql — REASON` comment, and an import in a circle after `// tidy: circle — REASON`.
 
 mod areas;
 mod circles;
