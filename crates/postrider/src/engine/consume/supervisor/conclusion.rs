@@ -181,6 +181,8 @@ fn note_neighbours(jobs: &mut [&mut SupervisedJob]) {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     #[test]
