@@ -24,7 +24,7 @@ pub enum EndReason {
     Snoozed,
     /// A step began to sleep or to wait.
     Suspended,
-    /// The code differs from the job's stored steps, or has a lower version.
+    /// The code differs from the job's stored steps, or has a lower workflow version.
     Held,
     /// The attempt was interrupted through no fault of its own, as by a shutdown.
     Stopped,

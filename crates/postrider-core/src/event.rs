@@ -29,6 +29,8 @@ pub const DATA_BYTES_MAX: usize = 256 * 1024;
 pub const RESERVED_HEADER_PREFIX: &str = "postrider-";
 /// The header that gives sinks the name of a fleet's database. Producers cannot set it.
 pub const DATABASE_HEADER: &str = "postrider-database";
+/// The header that gives sinks the id of a replay. Producers cannot set it.
+pub const REPLAY_ID_HEADER: &str = "postrider-replay-id";
 /// The name of a fleet's main database, and of the only one outside a fleet.
 pub(crate) const MAIN_DATABASE: &str = "main";
 

@@ -11,6 +11,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::event_type::{check_dotted, check_segment};
+use crate::policy::Chosen;
 use crate::{Invalid, TypeName};
 
 /// A pattern over event types.
@@ -178,7 +179,7 @@ pub(crate) struct Newer {
     pub(crate) discard_event: Option<Box<str>>,
     pub(crate) cancel_event: Option<Box<str>>,
     pub(crate) is_pipelined: bool,
-    pub(crate) chosen: crate::options::Chosen,
+    pub(crate) chosen: Chosen,
 }
 
 impl PartialEq for Contents {

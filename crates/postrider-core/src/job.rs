@@ -90,10 +90,10 @@ pub enum Origin {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Settled {
-    /// The caller held the lease, and the job is now settled.
+    /// The caller had the lease, and the job is now settled.
     Settled,
-    /// The lease was lost: another worker holds the job or has settled it. The caller's result was
-    /// ignored.
+    /// The lease was lost: another worker has leased the job or has settled it. The caller's result
+    /// was ignored.
     Stale,
 }
 

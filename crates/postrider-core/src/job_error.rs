@@ -8,18 +8,7 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::HandlerError;
-
-pub(crate) type Cause = Box<dyn Error + Send + Sync>;
-
-/// What happens to a job after an error.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Course {
-    Retry,
-    RetryAfter(Duration),
-    Discard,
-    Snooze(Duration),
-    Suspend,
-}
+use crate::course::{Cause, Course, Mark};
 
 /// An error that says what happens to its job. A handler returns it directly, or inside any error
 /// that keeps its source, such as `anyhow::Error`.
@@ -107,40 +96,6 @@ impl Error for JobError {
         let further = self.0.source();
         let marked = further.and_then(Mark::course_of).unwrap_or(Course::Retry);
         if marked == self.0.course { further } else { Some(&*self.0) }
-    }
-}
-
-/// The link in a chain of sources that carries a job's course.
-#[derive(Debug)]
-pub(crate) struct Mark {
-    course: Course,
-    /// The error whose sources follow the mark. Its own text comes before the mark.
-    cause: Option<Cause>,
-}
-
-impl Mark {
-    /// Returns the course of the first mark in a chain of errors.
-    pub(crate) fn course_of(error: &(dyn Error + 'static)) -> Option<Course> {
-        let mut chain = std::iter::successors(Some(error), |error| (*error).source());
-        chain.find_map(<dyn Error>::downcast_ref::<Self>).map(|mark| mark.course)
-    }
-}
-
-impl fmt::Display for Mark {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.course {
-            Course::Retry => f.write_str("the job is retried"),
-            Course::RetryAfter(delay) => write!(f, "the job is retried in {delay:?}"),
-            Course::Discard => f.write_str("a retry cannot help"),
-            Course::Snooze(delay) => write!(f, "it runs again in {delay:?}"),
-            Course::Suspend => f.write_str("this is no failure"),
-        }
-    }
-}
-
-impl Error for Mark {
-    fn source(&self) -> Option<&(dyn Error + 'static)> {
-        self.cause.as_ref()?.source()
     }
 }
 

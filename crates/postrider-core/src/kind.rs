@@ -5,7 +5,7 @@
 use std::fmt;
 use std::marker::PhantomData;
 
-use crate::subscription::check_name;
+use crate::declared_name::check_name;
 use crate::{Globs, Invalid, Lanes, Policy, Settings, SinkKind, Source, Subscription};
 
 /// A job kind: the name and the policy of enqueued jobs whose arguments have the type `A`.
@@ -50,7 +50,7 @@ impl<A> Kind<A> {
         Ok(Self { declared, arguments: PhantomData })
     }
 
-    crate::options::policy_setters!(declared);
+    crate::policy_setters::policy_setters!(declared);
 
     /// Sets the whole [`Policy`] at once. Where it has the default, what an earlier setter such as
     /// [`Kind::lanes`] has chosen stays.
@@ -64,7 +64,7 @@ impl<A> Kind<A> {
     /// run concurrently and in no fixed order.
     ///
     /// With [`Lanes::in_order`], the jobs of a [key](crate::NewJob::key()) run one at a time in the
-    /// order they were enqueued. A delayed job therefore holds up those behind it. Jobs without a
+    /// order they were enqueued. A delayed job therefore blocks those behind it. Jobs without a
     /// key share one lane.
     ///
     /// ```no_run
@@ -86,8 +86,9 @@ impl<A> Kind<A> {
     /// Sets the version of the declaration, 1 or more. Defaults to 1. Raise it when the policy or
     /// the handler's steps change.
     ///
-    /// A lower version never overwrites a higher one, so older code cannot undo a change. Nor does
-    /// a worker with a lower version run a job whose steps newer code has continued.
+    /// A lower version never overwrites a higher one, so older code cannot undo a change. The
+    /// number is also the handler's *workflow version*: a worker with a lower one does not run a
+    /// job whose steps newer code has continued.
     #[must_use]
     pub fn version(mut self, version: i32) -> Self {
         self.declared.version = version;

@@ -107,7 +107,7 @@ impl Lanes {
     /// Creates one lane for each tenant and key, which runs its jobs one at a time: deliveries in
     /// the order of their events, and enqueued jobs in the order they were enqueued.
     ///
-    /// A job that awaits a retry, sleeps or waits holds up its key. `on_failure` says what happens
+    /// A job that awaits a retry, sleeps or waits blocks its key. `on_failure` says what happens
     /// when it fails for good.
     #[must_use]
     pub fn in_order(on_failure: OnFailure) -> Self {

@@ -13,6 +13,8 @@
 mod answers;
 mod backoff;
 pub mod cloudevents;
+mod course;
+mod declared_name;
 mod end_reason;
 mod event;
 mod event_type;
@@ -31,10 +33,12 @@ mod new_job;
 mod options;
 mod outcome;
 mod policy;
+mod policy_setters;
 mod round_trip;
 pub mod settings;
 mod sink;
 mod sink_kind;
+mod sink_setting;
 mod subscription;
 mod template;
 pub mod text;
@@ -44,12 +48,13 @@ mod value;
 
 pub use answers::{Answer, Answers};
 pub use backoff::Backoff;
+pub use declared_name::{NAME_BYTES_MAX, check_name};
 pub use end_reason::EndReason;
 #[doc(hidden)]
 pub use event::check_header;
 pub use event::{
     DATA_BYTES_MAX, DATABASE_HEADER, Event, HEADERS_BYTES_MAX, Headers, KEY_BYTES_MAX, NewEvent,
-    Payload, RESERVED_HEADER_PREFIX, SUBJECT_BYTES_MAX, TENANT_BYTES_MAX,
+    Payload, REPLAY_ID_HEADER, RESERVED_HEADER_PREFIX, SUBJECT_BYTES_MAX, TENANT_BYTES_MAX,
 };
 pub use event_type::{EventType, Exposure, RESERVED_TYPE_PREFIX, TYPE_BYTES_MAX, TypeName};
 pub use glob::{Glob, Globs};
@@ -69,12 +74,10 @@ pub use policy::{Policy, Priority};
 #[doc(hidden)]
 pub use round_trip::check_round_trip;
 pub use settings::Settings;
-pub use sink::{
-    BoxFuture, Feed, Outgoing, REPLAY_ID_HEADER, Setting, SettingKind, Sink, SinkType, SqlFunction,
-    TOMBSTONE_HEADER,
-};
+pub use sink::{BoxFuture, Feed, Outgoing, Sink, SinkType, SqlFunction, TOMBSTONE_HEADER};
 pub use sink_kind::{SinkKind, SinkName};
-pub use subscription::{BATCH_MAX, GLOBS_MAX, NAME_BYTES_MAX, Source, Subscription, check_name};
+pub use sink_setting::{Setting, SettingKind};
+pub use subscription::{BATCH_MAX, GLOBS_MAX, Source, Subscription};
 pub use template::{Escape, Template};
 pub use trace::TraceContext;
 pub use type_schema::{Check, TypeSchema};

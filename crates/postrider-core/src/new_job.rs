@@ -8,10 +8,10 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 
+use crate::declared_name::check_name;
 use crate::event::{KEY_BYTES_MAX, TENANT_BYTES_MAX};
 use crate::invalid::{check_optional_text, check_text};
 use crate::json::check_json;
-use crate::subscription::check_name;
 use crate::{Invalid, JobState, Priority};
 
 /// The maximum size of a job's arguments in bytes, unless the instance overrides it.

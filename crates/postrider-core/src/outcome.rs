@@ -11,7 +11,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use crate::Invalid;
-use crate::job_error::{Cause, Course, Mark};
+use crate::course::{Cause, Course, Mark};
 
 /// The result of one attempt. A handler returns it to store an output or to snooze. Other handlers
 /// can return `()` or `Result<(), HandlerError>`.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::declared_name::check_name;
 use crate::{Backoff, Invalid, Lanes};
 
 /// The order in which the due jobs of a queue run.
@@ -92,7 +93,7 @@ impl Policy {
     /// # Errors
     /// [`Invalid`] for the first value out of range.
     pub fn check(&self) -> Result<(), Invalid> {
-        crate::subscription::check_name("queue", &self.queue)?;
+        check_name("queue", &self.queue)?;
         if !(1..=1000).contains(&self.max_attempts) {
             return Err(Invalid::new("max_attempts", "is out of range; expected 1 to 1,000"));
         }
@@ -109,4 +110,18 @@ impl Policy {
     pub fn timeout(&self) -> Duration {
         Duration::from_millis(u64::try_from(self.timeout_ms).unwrap_or(1))
     }
+}
+
+/// Which parts of a policy a setter of their own has chosen.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "there is one for each part")]
+pub(crate) struct Chosen {
+    pub(crate) queue: bool,
+    pub(crate) max_attempts: bool,
+    pub(crate) backoff: bool,
+    pub(crate) timeout: bool,
+    pub(crate) priority: bool,
+    pub(crate) lanes: bool,
+    /// Whether later lanes have taken away the order or the rate of earlier ones.
+    pub(crate) has_lost_lanes: bool,
 }

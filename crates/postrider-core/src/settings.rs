@@ -32,7 +32,7 @@ const VALUE_BYTES_MAX: usize = 16 * 1024;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Settings(BTreeMap<String, String>);
 
-/// Whether a setting of this name holds a secret.
+/// Whether a setting of this name contains a secret.
 #[must_use]
 pub fn is_secret(name: &str) -> bool {
     ["password", "token", "secret", "credentials"].iter().any(|word| name.ends_with(word))

@@ -5,12 +5,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::declared_name::check_name;
 use crate::glob::Newer;
 use crate::invalid::check_text;
 use crate::{Glob, Globs, Invalid, Lanes, OnFailure, Policy, Settings, SinkKind, TypeName};
 
-/// The maximum length of a subscription or queue name in bytes.
-pub const NAME_BYTES_MAX: usize = 128;
 /// The maximum number of globs per subscription.
 pub const GLOBS_MAX: usize = 100;
 /// The maximum number of events per batch; see [`Subscription::batch`].
@@ -406,7 +405,7 @@ impl Subscription {
         self.globs.newer().cancel_event.as_deref()
     }
 
-    crate::options::policy_setters!();
+    crate::policy_setters::policy_setters!();
 
     /// Sets the whole [`Policy`] at once. Where it has the default, what an earlier setter such as
     /// [`Self::in_order`] has chosen stays.
@@ -504,24 +503,6 @@ impl Subscription {
     pub fn needs_type_for(&self, glob: &str) -> bool {
         self.sink.is_external() || !glob.starts_with("incoming.")
     }
-}
-
-/// Validates the length and characters of a subscription, queue or consumer name.
-///
-/// # Errors
-/// [`Invalid`] that names `field` and what is wrong.
-///
-/// ```
-/// assert!(postrider_core::check_name("consumer", "billing.ledger").is_ok());
-/// assert!(postrider_core::check_name("consumer", "billing ledger").is_err());
-/// ```
-pub fn check_name(field: &'static str, name: &str) -> Result<(), Invalid> {
-    check_text(field, name, NAME_BYTES_MAX)?;
-    if name.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c)) {
-        return Ok(());
-    }
-    let problem = format!("`{name}` may only contain letters, digits, `.`, `_`, `-`");
-    Err(Invalid::new(field, problem))
 }
 
 #[cfg(test)]

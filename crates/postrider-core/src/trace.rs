@@ -32,7 +32,8 @@ impl TraceContext {
     /// The name of the header in which vendors keep their state.
     pub const STATE_HEADER: &'static str = "tracestate";
 
-    /// Parses the header, or returns `None` if it is invalid. Later versions are read like 00.
+    /// Parses the header, or returns `None` if it is invalid. Later versions of its format are read
+    /// like 00.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.trim_ascii().split('-');

@@ -71,7 +71,7 @@ fn check_finite<E: ser::Error>(value: f64) -> Result<(), E> {
     }
 }
 
-/// Implements the methods for values that hold no float.
+/// Implements the methods for values that contain no float.
 macro_rules! forward {
     ($($method:ident($($name:ident: $type:ty),*))*) => {$(
         fn $method(self, $($name: $type),*) -> Result<S::Ok, S::Error> {

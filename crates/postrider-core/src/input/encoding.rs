@@ -104,7 +104,7 @@ pub(super) struct Decoder {
     /// The start of a character whose other bytes are still to come.
     pending: Vec<u8>,
     position: Position,
-    follows_cr: bool,
+    is_after_cr: bool,
 }
 
 impl Decoder {
@@ -159,13 +159,13 @@ impl Decoder {
 
     #[inline]
     fn character(&mut self, c: Option<char>, out: &mut String) -> Result<(), InputError> {
-        let follows_cr = std::mem::replace(&mut self.follows_cr, c == Some('\r'));
+        let is_after_cr = std::mem::replace(&mut self.is_after_cr, c == Some('\r'));
         match c {
             None => return self.invalid(DAMAGED),
             Some('\0') => return self.invalid(NUL),
             // Concatenated files have a byte-order mark at the start of each part.
             Some('\u{FEFF}') if self.position.column == 1 => {}
-            Some('\n') if follows_cr => {}
+            Some('\n') if is_after_cr => {}
             Some('\n' | '\r') => {
                 out.push('\n');
                 self.position = Position { line: self.position.line + 1, column: 1 };
