@@ -27,8 +27,8 @@ const RULES: [Rule; 5] = [
     },
     Rule {
         texts: &["insert into {schema}.lane_call"],
-        owners: &["call_lanes"],
-        advice: "include the part `call_lanes`",
+        owners: &["wake_lanes"],
+        advice: "include the part `wake_lanes`",
     },
     Rule {
         texts: &["count(*) from {schema}.job", "count(*) from {schema}.job_history"],
@@ -124,7 +124,7 @@ mod tests {
         for (owner, text) in [
             ("parts/insert_jobs.sql", "insert into {schema}.job (id)"),
             ("parts/end_jobs.sql", "insert into\n  {schema}.job_history (id)"),
-            ("parts/call_lanes.sql", "insert into {schema}.lane_call select"),
+            ("parts/wake_lanes.sql", "insert into {schema}.lane_call select"),
             ("queries/sample/sample_take.sql", "select count(*)\nfrom {schema}.job j"),
             ("functions/batches.sql", "select (j.batch).ids"),
         ] {

@@ -1,4 +1,5 @@
--- Records events of which some are copies, and returns their ids, joined by commas.
+-- Records events of which some are copies, and returns their ids, joined by commas. A copy is an
+-- event that Postrider has printed; see `functions/core/recording/record_copies.sql`.
 --
 -- Parameters:
 --   :events      text  a JSON array

@@ -70,7 +70,7 @@ impl Store {
             sources: row.try_get("sources")?,
             waits: row.try_get("waits")?,
             cycles: row.try_get("cycles")?,
-            held_jobs: row.try_get("holds")?,
+            held_jobs: row.try_get("held_jobs")?,
             watches: row.try_get("watches")?,
             snapshots: row.try_get("snapshots")?,
             pinned: row.try_get("pinned")?,

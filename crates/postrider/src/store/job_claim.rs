@@ -36,9 +36,9 @@ impl Store {
 
         let mut queries = Vec::from_iter(request.first.clone());
         if *in_lanes {
-            let drain = sql::LanesDrainCalls {
+            let drain = sql::LanesDrainWakeUps {
                 subscriptions,
-                call_scan_bound: wake_up,
+                wake_up_scan_bound: wake_up,
                 turn_scan_bound: turn,
             };
             let claim = if request.is_batched {

@@ -124,7 +124,7 @@ impl Store {
     /// Looks for stalled waits and groups. A thorough search includes open and larger groups.
     pub(crate) async fn stalls(&self, is_thorough: bool) -> Result<Stalls, Error> {
         let members: i64 = if is_thorough { 10_000 } else { 1_000 };
-        let query = sql::AlertWaits { includes_uncalled: &is_thorough, members_max: &members };
+        let query = sql::AlertWaits { includes_unwoken: &is_thorough, members_max: &members };
         let row = self.only_row(query).await?;
 
         let overdue_ms: i64 = row.try_get("overdue_ms")?;

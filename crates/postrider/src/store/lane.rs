@@ -36,11 +36,11 @@ pub(crate) struct LaneClaim {
 }
 
 impl LaneClaim {
-    /// Reads the results of `lanes_drain_calls`, and of `claim_lanes` or `claim_batches`.
+    /// Reads the results of `lanes_drain_wake_ups`, and of `claim_lanes` or `claim_batches`.
     pub(super) fn of(drained: &[Row], rows: &[Row]) -> Result<Self, Error> {
         let drained = drained.first();
         let left_alone = drained.map_or(Ok(0), |row| row.try_get("left_alone"))?;
-        let first_wake_up_at = drained.map_or(Ok(None), |row| row.try_get("first_call_at"))?;
+        let first_wake_up_at = drained.map_or(Ok(None), |row| row.try_get("first_wake_up_at"))?;
 
         let claimed = rows.first();
         let has_more = claimed.map_or(Ok(false), |row| row.try_get("has_more"))?;

@@ -74,7 +74,7 @@ impl ClaimedLease {
     /// Reads the result of a claim in lanes; `None` if it took no jobs.
     pub(super) fn in_lanes(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let (Some(row), Some(lease)) = (row, Self::lease_of(row)?) else { return Ok(None) };
-        let has_series = row.try_get("has_runs")?;
+        let has_series = row.try_get("has_series")?;
         let has_more = row.try_get("has_more")?;
         Ok(Some(Self {
             is_in_lanes: true,

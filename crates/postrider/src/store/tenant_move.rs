@@ -1,4 +1,4 @@
-//! Tables `tenant_move` and `tenant_move_row`; see `sql/functions/tenant_*.sql`.
+//! Tables `tenant_move` and `tenant_move_row`; see `sql/functions/moves`.
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;

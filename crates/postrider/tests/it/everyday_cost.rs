@@ -125,7 +125,7 @@ async fn a_few_pipelined_events_take_one_fan_out_one_claim_and_one_settle() {
     let expected = [
         "claim_batches",
         "fanout_owed",
-        "lanes_drain_calls",
+        "lanes_drain_wake_ups",
         "lanes_free",
         "lanes_lock",
         "lease_batches",

@@ -41,8 +41,8 @@ const CASES: &[Case] = &[
         &["job_next"],
     ),
     (
-        "lanes_drain_calls",
-        "subscriptions => '{8,9}', call_scan_bound => 'epoch', turn_scan_bound => 'epoch'",
+        "lanes_drain_wake_ups",
+        "subscriptions => '{8,9}', wake_up_scan_bound => 'epoch', turn_scan_bound => 'epoch'",
         &["lane_call_due", "lane_pkey"],
     ),
     (
@@ -289,7 +289,7 @@ const CASES: &[Case] = &[
     ("alert_wait_cycles", "limit => 100", &["job_pkey"]),
     (
         "alert_waits",
-        "includes_uncalled => false, members_max => 1000",
+        "includes_unwoken => false, members_max => 1000",
         &["a_job_joins_a_group_once", "job_pkey"],
     ),
     (

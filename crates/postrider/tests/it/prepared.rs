@@ -8,8 +8,8 @@ pub(crate) const CLAIM: &str = "execute claim_jobs(session => md5('a')::uuid,
     subscriptions => '{1}', jobs_max => 9, scan_bounds => '{epoch,epoch,epoch,epoch}')";
 /// Claims up to nine jobs in lanes for the session `a`.
 pub(crate) const CLAIM_IN_LANES: &str = "
-    execute lanes_drain_calls(subscriptions => '{1}', clock_shift => 1e6,
-      call_scan_bound => 'epoch', turn_scan_bound => 'epoch');
+    execute lanes_drain_wake_ups(subscriptions => '{1}', clock_shift => 1e6,
+      wake_up_scan_bound => 'epoch', turn_scan_bound => 'epoch');
     execute claim_lanes(session => md5('a')::uuid, subscriptions => '{1}', jobs_max => 9,
       clock_shift => 1e6, scan_bound => 'epoch', prefetch_depth => 9)";
 /// Gives the kind a lane for each key, with five slots.

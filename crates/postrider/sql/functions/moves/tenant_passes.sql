@@ -191,7 +191,7 @@ begin
     where j.id = any(array(select b.id from blocking b))
   )
 
-  {call_lanes(jobs => blocking, due_at => now())};
+  {wake_lanes(jobs => blocking, due_at => now())};
 end
 $$;
 

@@ -52,7 +52,7 @@ begin
   )
 
   -- Wakes each lane at once, because a job that is due later may have stood in front of due ones.
-  {call_lanes(jobs => freed, due_at => now())};
+  {wake_lanes(jobs => freed, due_at => now())};
 end
 $$;
 

@@ -1,9 +1,9 @@
--- What the statements of version 0.3.0 call to claim from a batched subscription with order. These
--- functions have the owner's rights, because that version's role may not call the newer ones.
+-- What the statements of version 0.3.0 call to claim from a batched subscription with order. The two
+-- that call newer functions have the owner's rights, because that version's role may not call those.
 
--- Claims as `claim_by_key` does, and ignores `may_follow` and `has_room`. So a key's jobs wait for
--- the lease before them, which slows a pipelined sink of that version. Claims nothing from a stream
--- that has an owner.
+-- Claims as `claim_by_key` does, and ignores `may_follow` and `has_room`. So a key's next jobs
+-- start only after its current lease has ended, which slows a pipelined sink of that version. Claims
+-- nothing from a stream that has an owner.
 create or replace function {schema}.claim_batches(
   session uuid, subscription integer, most integer, surplus integer, takes_runs boolean,
   is_sink boolean, since timestamptz, at timestamptz, may_follow bigint[] default '{}',

@@ -252,7 +252,7 @@ begin
       for no key update skip locked))
     returning j.subscription_id, j.lane_id
   )
-  {call_lanes(jobs => made_due, due_at => at)};
+  {wake_lanes(jobs => made_due, due_at => at)};
 end
 $$;
 

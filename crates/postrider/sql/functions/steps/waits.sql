@@ -365,7 +365,7 @@ begin
 
   update {schema}.job j set due_at = least(j.due_at, at) where j.id = w.job_id;
   if woken.lane_id is not null then
-    {call_lanes(jobs => (select woken.subscription_id, woken.lane_id), due_at => at)};
+    {wake_lanes(jobs => (select woken.subscription_id, woken.lane_id), due_at => at)};
   end if;
   is_woken := true;
 end

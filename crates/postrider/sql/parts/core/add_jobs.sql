@@ -19,7 +19,7 @@
 --   {extra_attempts} = 0
 --   {lane_id}             null for a job without a lane
 --   {place} = null        the job's position, if its lane is ordered
---   {call_at} = j.due_at  when to wake a lane, as an expression over the rows of `added`, as `j`
+--   {wake_at} = j.due_at  when to wake a lane, as an expression over the rows of `added`, as `j`
 --
 -- Gives the CTE `added (id, subscription_id, lane_id, due_at)` and its helper `lanes_woken`.
 added as (
@@ -46,5 +46,5 @@ added as (
 ),
 
 lanes_woken as (
-  {call_lanes(jobs => added, due_at => {call_at})}
+  {wake_lanes(jobs => added, due_at => {wake_at})}
 )

@@ -10,7 +10,7 @@
 --
 -- Gives the CTEs `lanes_woken` and `pending_in_history`, which return nothing.
 lanes_woken as (
-  {call_lanes(jobs => {jobs}, due_at => {at})}
+  {wake_lanes(jobs => {jobs}, due_at => {at})}
 ),
 
 pending_in_history as (

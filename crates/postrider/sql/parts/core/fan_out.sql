@@ -117,7 +117,7 @@ inserted as (
 ),
 
 lanes_woken as (
-  {call_lanes(jobs => inserted)}
+  {wake_lanes(jobs => inserted)}
 ),
 
 -- For the other subscriptions, inserts batches. Yields the number of jobs of each, and whether they

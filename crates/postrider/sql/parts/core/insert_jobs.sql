@@ -1,6 +1,6 @@
 -- Inserts new jobs, but does not wake their lanes. A claim finds a job in a lane only after a
 -- wake-up, so prefer `add_jobs`, which does both. Use this part for jobs that cannot have a lane,
--- or include `call_lanes` yourself where that is cheaper, as the fan-outs and `enqueue` do.
+-- or include `wake_lanes` yourself where that is cheaper, as the fan-outs and `enqueue` do.
 --
 -- Takes a FROM clause, and an expression over it for each column of `job`:
 --   {source}  the text after `from`, with its conditions

@@ -36,7 +36,7 @@ gone as (
 ),
 
 lanes_woken as (
-  {call_lanes(jobs => gone, due_at => {now})}
+  {wake_lanes(jobs => gone, due_at => {now})}
 ),
 
 retried as (

@@ -45,5 +45,5 @@ held_unjudged as (
 ),
 
 unjudged_lanes_woken as (
-  {call_lanes(jobs => held_unjudged, due_at => {at})}
+  {wake_lanes(jobs => held_unjudged, due_at => {at})}
 )

@@ -299,7 +299,7 @@ begin
       (ids[first:last], seqs[first:last], times[first:last])::{schema}.job_batch end)};
 
   if token is null and in_order then
-    {call_lanes(jobs => (select subscription as subscription_id, lane as lane_id), due_at => at)};
+    {wake_lanes(jobs => (select subscription as subscription_id, lane as lane_id), due_at => at)};
   end if;
 
   return token is not null;

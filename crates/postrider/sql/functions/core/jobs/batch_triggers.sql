@@ -41,7 +41,7 @@ begin
       where j.id = any((old.batch).ids[2:])
       returning j.subscription_id, j.lane_id
     )
-    {call_lanes(jobs => moved, due_at => old.due_at)};
+    {wake_lanes(jobs => moved, due_at => old.due_at)};
   end if;
 
   return null;

@@ -144,7 +144,7 @@ begin
 
   -- Wakes the lane again, because a claim that has not seen the new rows may think it is empty.
   if b.lane_id is not null then
-    {call_lanes(jobs => (select b.subscription_id, b.lane_id), due_at => now())};
+    {wake_lanes(jobs => (select b.subscription_id, b.lane_id), due_at => now())};
   end if;
 end
 $$;

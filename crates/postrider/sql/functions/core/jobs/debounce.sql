@@ -131,7 +131,7 @@ begin
     where j.id = any(woken)
     returning j.subscription_id, j.lane_id
   )
-  {call_lanes(jobs => made_due, due_at => now())};
+  {wake_lanes(jobs => made_due, due_at => now())};
 
   perform pg_notify({channel}, 'enqueued') where pg_notification_queue_usage() < 0.5;
 end

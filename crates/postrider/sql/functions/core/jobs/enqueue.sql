@@ -124,7 +124,7 @@ begin
       enqueue.result := 'replaced';
       perform {schema}.set_expiry(duplicate_id, expires_at, expires_after)
         where expires_at is not null or expires_after is not null;
-      {call_lanes(jobs => (select * from {schema}.job j where j.id = duplicate_id))};
+      {wake_lanes(jobs => (select * from {schema}.job j where j.id = duplicate_id))};
     end if;
 
     return;
@@ -161,7 +161,7 @@ begin
   -- A typical job skips all three of these with one test.
   if num_nonnulls(lane, debounce, expires_at, expires_after) > 0 then
     if lane is not null then
-      {call_lanes(
+      {wake_lanes(
         jobs => (select found_kind.id as subscription_id, lane as lane_id),
         due_at => due)};
     end if;

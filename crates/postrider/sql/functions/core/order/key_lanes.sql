@@ -121,7 +121,7 @@ begin
     where j.id = any(row_ids)
     returning j.subscription_id, j.lane_id, j.due_at
   )
-  {call_lanes(
+  {wake_lanes(
     jobs => moved, due_at => greatest(now(), min(j.due_at) over (partition by j.lane_id)))};
 end
 $$;

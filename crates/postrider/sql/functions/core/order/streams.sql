@@ -178,7 +178,7 @@ $$;
 create or replace function {schema}.call_shared_lane() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
-  {call_lanes(jobs => (select new.subscription_id, new.lane_id), due_at => now())};
+  {wake_lanes(jobs => (select new.subscription_id, new.lane_id), due_at => now())};
   return null;
 end
 $$;

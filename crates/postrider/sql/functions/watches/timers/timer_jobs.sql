@@ -334,7 +334,7 @@ begin
   if not found then
     return false;
   elsif moved.lane_id is not null then
-    {call_lanes(jobs => (select moved.subscription_id, moved.lane_id, moved.due_at))};
+    {wake_lanes(jobs => (select moved.subscription_id, moved.lane_id, moved.due_at))};
   end if;
 
   update {schema}.unique_key u set timer_time = row_time, kept_until = kept

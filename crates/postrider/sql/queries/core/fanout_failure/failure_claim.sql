@@ -1,4 +1,5 @@
--- Claims a failed event that is due, and counts its attempt in advance.
+-- Claims an event whose fan-out has failed and is due for a retry, and counts the attempt in
+-- advance.
 --
 -- Parameters:
 --   :base_delay_us  bigint    the delay before the next attempt; it doubles with each attempt, at
@@ -6,7 +7,8 @@
 --   :tried_seqs     bigint[]  the events already tried in this round, which are skipped even if due
 --
 -- Indexes: fanout_failure_due, fanout_failure_behind.
--- Always one row: the event, or null if none is due, and whether any event waits behind another.
+-- Always one row: the event, or null if none is due, and whether any event waits behind a failed
+-- event of its key.
 with claimed as (
   update {schema}.fanout_failure f
   set attempts = least(f.attempts, 2147483646) + 1,

@@ -13,7 +13,7 @@
 --
 -- Indexes: lane_turn, job_place_in_lane. The backlog behind a lane's first jobs is never read.
 --
--- Always one row, like that of `claim_lanes`. `has_runs` says whether the lease may contain a
+-- Always one row, like that of `claim_lanes`. `has_series` says whether the lease may contain a
 -- series: several consecutive jobs of one key. `lease_batches` reads the jobs after the commit.
 -- Frequent: keeps its plan behind a pooler.
 with {pick_lanes(
@@ -24,12 +24,12 @@ with {pick_lanes(
 
 -- `claim_by_key` does the claim itself, in the chosen subscription.
 claimed as materialized (
-  select c.lease_token, c.next_turn_at, r.has_runs, s.max_attempts, s.backoff, s.timeout_ms,
+  select c.lease_token, c.next_turn_at, r.has_series, s.max_attempts, s.backoff, s.timeout_ms,
     s.lane_on_failure, s.former_names
   from {schema}.subscription s
-  cross join lateral (select s.is_pipelined is true and s.id = any(:may_pipeline) as has_runs) r
+  cross join lateral (select s.is_pipelined is true and s.id = any(:may_pipeline) as has_series) r
   cross join {schema}.claim_by_key(
-    :session, s.id, :jobs_max, :surplus, r.has_runs, s.sink not in ('handler', 'pull'),
+    :session, s.id, :jobs_max, :surplus, r.has_series, s.sink not in ('handler', 'pull'),
     (select turn_at from pick), (select at from moment), :last_token, :keys_away) c
   where s.id = (select id from pick)
 )
@@ -45,7 +45,7 @@ select (p.with_turn > 1 and c.lease_token is not null or c.next_turn_at <= m.at)
     ({next_turn_us(subscriptions => :subscriptions, after => m.at)}),
     (extract(epoch from c.next_turn_at - m.at) * 1000000)::bigint,
     case when p.with_turn > 1 then 5000 end) as next_turn_us,
-  c.lease_token, c.has_runs, c.max_attempts, c.backoff, c.timeout_ms, c.lane_on_failure,
+  c.lease_token, c.has_series, c.max_attempts, c.backoff, c.timeout_ms, c.lane_on_failure,
   c.former_names, true as is_batched
 from moment m
 left join pick p on true

@@ -236,7 +236,7 @@ result as materialized (
 ),
 
 -- Deletes the unused lanes. A job that this snapshot does not see is not lost by that: whoever adds
--- a job also wakes its lane, and `lanes_drain_calls` then creates the lane again.
+-- a job also wakes its lane, and `lanes_drain_wake_ups` then creates the lane again.
 deleted_lanes as (
   delete from {schema}.lane l
   where l.id = any(array(select id from result where is_unused))
@@ -286,7 +286,7 @@ select exists (select from locked_lanes) as has_more,
       then ({next_turn_us(subscriptions => :subscriptions, after => (select at from moment))})
   end as next_turn_us,
   h.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.lane_on_failure,
-  s.former_names, false as is_batched, false as has_runs
+  s.former_names, false as is_batched, false as has_series
 from moment
 left join leased h on true
 left join {schema}.subscription s on s.id = (select id from pick)

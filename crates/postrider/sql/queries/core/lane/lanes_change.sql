@@ -78,7 +78,7 @@ moved as (
 
 -- Wakes each new lane once, for its earliest job.
 lanes_woken as (
-  {call_lanes(jobs => moved, due_at => min(j.due_at) over (partition by j.lane_id))}
+  {wake_lanes(jobs => moved, due_at => min(j.due_at) over (partition by j.lane_id))}
 )
 
 select least(coalesce(max(l.jobs_so_far), 0), :jobs_max) as looked_at,

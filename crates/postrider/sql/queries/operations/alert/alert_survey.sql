@@ -72,9 +72,10 @@ select t.alert_owed_max, t.alert_owed_age_max_s, t.alert_discarded_max, t.alert_
     where s.lane_on_failure is not null and s.source = 'enqueue' and s.deleted_at is null)
     as cycles,
   -- `min` makes the plan use the index job_step_held.
-  (select min(s.job_id) from {schema}.job_step s where s.hold is not null) is not null as holds,
+  (select min(s.job_id) from {schema}.job_step s where s.hold is not null) is not null
+    as held_jobs,
 
-  exists ({horizon_holders}) as snapshots,
+  exists ({old_snapshots}) as snapshots,
   -- One condition for each of the three places that `alert_pinned` reads.
   pg_relation_size(to_regclass('{schema_in_literal}.event_default')) is distinct from 0
     or exists (select from {schema}.day_inventory i where i.pinned > 0)

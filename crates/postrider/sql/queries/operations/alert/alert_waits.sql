@@ -9,7 +9,7 @@
 -- reached.
 --
 -- Parameters:
---   :includes_uncalled  boolean  whether to include the waits and closed groups without a
+--   :includes_unwoken   boolean  whether to include the waits and closed groups without a
 --                                wake-up, and the groups that have been open for a day
 --   :members_max        bigint   the maximum number of members to read in each group
 --
@@ -26,7 +26,7 @@ woken as materialized (
     where m.job_id = c.job_id and m.job_id > 0
     limit 20
   ) m on true
-  where not :includes_uncalled
+  where not :includes_unwoken
 ),
 
 -- The unfinished groups to examine.
@@ -39,14 +39,14 @@ unfinished as materialized (
   (
     select *
     from {schema}.job_group g
-    where :includes_uncalled and g.finished_at is null and g.closed_at is not null
+    where :includes_unwoken and g.finished_at is null and g.closed_at is not null
     order by g.id limit 1001
   )
   union all
   (
     select *
     from {schema}.job_group g
-    where :includes_uncalled and g.finished_at is null and g.closed_at is null
+    where :includes_unwoken and g.finished_at is null and g.closed_at is null
     order by g.id limit 1001
   )
 ),
@@ -117,7 +117,7 @@ select
       )
     ) * 1000
   )::bigint as overdue_ms,
-  array(select id from {schema}.unwoken_jobs() id where :includes_uncalled order by id) as unwoken,
+  array(select id from {schema}.unwoken_jobs() id where :includes_unwoken order by id) as unwoken,
   array(select id from judged where verdict = 'idle' and is_closed order by id) as closed,
   array(select id from judged where verdict = 'idle' and not is_closed order by id) as open,
   (select count(*) > 1000 from unfinished)

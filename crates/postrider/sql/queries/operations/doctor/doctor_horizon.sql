@@ -10,7 +10,7 @@ from (
   select h.*,
     row_number() over (partition by h.open_ms is null order by h.open_ms desc, age(h.xid) desc)
       as nth
-  from ({horizon_holders}) h
+  from ({old_snapshots}) h
 ) holder
 where holder.nth <= 5
 order by age(holder.xid) desc, holder.nth

@@ -21,7 +21,7 @@ made_due as (
 
 -- Wakes the job's lane, so that it gets a turn.
 woken as (
-  {call_lanes(jobs => made_due, due_at => {now})}
+  {wake_lanes(jobs => made_due, due_at => {now})}
 )
 
 select was_due

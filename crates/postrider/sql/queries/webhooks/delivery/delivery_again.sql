@@ -120,7 +120,7 @@ wanted as materialized (
   event_occurred_at => w.occurred_at,
   key => :endpoint_id::text,
   lane_id => w.lane_id,
-  call_at => min(j.due_at) over ())}
+  wake_at => min(j.due_at) over ())}
 
 select bounds.events as looked_at, bounds.last_seq,
   (select count(*) from wanted) as meant,

@@ -42,4 +42,4 @@ made_due as (
   returning j.subscription_id, j.lane_id, j.due_at
 )
 
-{call_lanes(jobs => made_due)}
+{wake_lanes(jobs => made_due)}

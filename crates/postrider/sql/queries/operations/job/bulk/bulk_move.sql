@@ -28,7 +28,7 @@ changed as (
 
 -- Wakes the jobs' lanes, so that their next turns match the new due times.
 woken as (
-  {call_lanes(jobs => changed, due_at => {now})}
+  {wake_lanes(jobs => changed, due_at => {now})}
 )
 
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,

@@ -3,7 +3,7 @@
 -- removes a pending one must wake that lane.
 --
 -- A wake-up neither needs nor locks the lane's own row, so writers and claims never wait for each
--- other. `lanes_drain_calls` reads the wake-ups.
+-- other. `lanes_drain_wake_ups` reads the wake-ups.
 --
 -- Takes:
 --   {jobs}               rows with `subscription_id` and `lane_id`, which may be null

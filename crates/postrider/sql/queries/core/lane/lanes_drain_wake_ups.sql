@@ -3,10 +3,10 @@
 -- locked lanes stay for the next claim, because a claim never waits.
 --
 -- Parameters:
---   :subscriptions    integer[]    those that the process handles
---   :call_scan_bound  timestamptz  the earliest due time of a wake-up to look for
---   :turn_scan_bound  timestamptz  the scan bound of `claim_lanes`. No lane gets an earlier turn,
---                                  because the claim would not find it.
+--   :subscriptions       integer[]    those that the process handles
+--   :wake_up_scan_bound  timestamptz  the earliest due time of a wake-up to look for
+--   :turn_scan_bound     timestamptz  the scan bound of `claim_lanes`. No lane gets an earlier
+--                                     turn, because the claim would not find it.
 --
 -- Indexes: lane_call_due, lane_pkey.
 --
@@ -21,7 +21,7 @@ due as materialized (
     select c.ctid, c.*
     from {schema}.lane_call c
     where c.subscription_id = w.id
-      and c.due_at >= :call_scan_bound
+      and c.due_at >= :wake_up_scan_bound
       and c.due_at <= {now}
     order by c.due_at
     limit 2000
@@ -81,4 +81,4 @@ drained as (
 )
 
 select (select count(*) from due) - (select count(*) from drained) as left_alone,
-  (select min(due_at) from due) as first_call_at
+  (select min(due_at) from due) as first_wake_up_at
