@@ -8,7 +8,7 @@ mod read;
 
 use serde::{Deserialize, Serialize};
 
-use crate::wal::Change;
+use crate::change::Change;
 
 /// Microseconds since 1970 on the writer's clock.
 pub type Micros = i64;

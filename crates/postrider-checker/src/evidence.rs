@@ -4,21 +4,12 @@
 //! appear in findings are recovered by reading the history again. The order of files is irrelevant.
 
 use std::collections::{BTreeMap, HashMap};
-use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use crate::history::TIME_MAX;
+use crate::id::{Id, id};
 use crate::{
     Action, Change, Delivery, Effect, Entry, Fact, Fault, Item, Limit, Micros, Outcome, Recipient,
 };
-
-/// The hash of a name. Two of a million names collide in one history of 30 million.
-pub(crate) type Id = u64;
-
-pub(crate) fn id(name: &(impl Hash + ?Sized)) -> Id {
-    let mut hasher = DefaultHasher::new();
-    name.hash(&mut hasher);
-    hasher.finish()
-}
 
 /// The number of a recipient, process or replay in [`Names`].
 pub(crate) type Name = u32;

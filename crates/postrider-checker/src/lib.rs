@@ -9,19 +9,23 @@
 //!
 //! A [`Report`] lists the violations of each [`Rule`], and what the evidence could not decide.
 
+mod change;
 mod database;
 mod entry;
 mod error;
 mod evidence;
 mod history;
+mod id;
 mod layout;
 mod report;
 mod rules;
 mod state;
 mod tables;
 mod timeline;
+mod violation;
 mod wal;
 
+pub use change::{Change, JobRow};
 pub use database::Database;
 pub use entry::{
     Action, Delivery, Effect, Entry, Fact, Fault, Item, Limit, Micros, Outcome, Per, Recipient,
@@ -31,4 +35,4 @@ pub use history::{History, Writer, now};
 pub use report::{Checked, Finding, Moment, Report, Rule, Source};
 pub use rules::{Options, check};
 pub use tables::Scope;
-pub use wal::{Change, JobRow, Slot, Witness};
+pub use wal::{Slot, Witness};

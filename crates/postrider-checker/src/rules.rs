@@ -1,4 +1,4 @@
-//! Judges a history. Each submodule holds the rules about one subject.
+//! Judges a history. Each submodule has the rules about one subject.
 //!
 //! A rule reports only what the evidence proves. Where a fault or an operator could explain an
 //! observation, it is legal, so short and precisely described faults give the strictest check.
@@ -12,9 +12,11 @@ mod transactions;
 
 use std::time::Duration;
 
-use crate::evidence::{Evidence, Id, NONE, Name, Run};
+use crate::evidence::{Evidence, NONE, Name, Run};
 use crate::history::micros;
+use crate::id::Id;
 use crate::report::FINDINGS_MAX;
+use crate::violation::{Subject, Violation};
 use crate::{Action, Effect, Error, Fact, History, Micros, Report, Rule, Source, now, timeline};
 
 /// The tolerances of [`check`].
@@ -71,23 +73,6 @@ pub fn check(history: &History, options: &Options) -> Result<Report, Error> {
     let Tally { mut report, violations } = judge.tally;
     report.findings = timeline::findings(history, &evidence, violations, margin)?;
     Ok(report)
-}
-
-/// The things that a violation concerns, which select the entries of its timeline.
-#[derive(Default)]
-pub(crate) struct Subject {
-    /// The summary refers to the first two as `{0}` and `{1}`.
-    pub(crate) items: Vec<Id>,
-    pub(crate) recipient: Name,
-    pub(crate) events: Vec<i64>,
-    pub(crate) jobs: Vec<i64>,
-}
-
-/// A finding without its names and timeline.
-pub(crate) struct Violation {
-    pub(crate) rule: Rule,
-    pub(crate) summary: String,
-    pub(crate) subject: Subject,
 }
 
 /// The results so far.

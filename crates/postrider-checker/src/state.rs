@@ -4,8 +4,8 @@
 use std::collections::{HashMap, HashSet};
 
 use crate::database::{BEGIN, literal, number, text};
-use crate::evidence::{Id, id};
 use crate::history::TIME_MAX;
+use crate::id::{Id, id};
 use crate::layout::Layout;
 use crate::{Database, Effect, Entry, Error, Fact, History, Micros, Outcome, Writer, now};
 

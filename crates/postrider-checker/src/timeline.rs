@@ -1,9 +1,10 @@
 //! Turns violations into findings by reading the history again for the entries that concern them.
 
 use crate::database::fill;
-use crate::evidence::{Evidence, Id, NONE, id};
+use crate::evidence::{Evidence, NONE};
 use crate::history::TIME_MAX;
-use crate::rules::Violation;
+use crate::id::{Id, id};
+use crate::violation::Violation;
 use crate::{
     Action, Change, Delivery, Entry, Error, Fact, Finding, History, Item, JobRow, Micros, Moment,
     Outcome,
@@ -161,7 +162,7 @@ impl<'a> Draft<'a> {
         self.is_for(recipient.map(String::as_str)).then_some(text)
     }
 
-    /// Describes a change if it concerns the violation, following items to their events and jobs.
+    /// Describes a change if it concerns the violation, tracing items to their events and jobs.
     fn change(&mut self, change: &Change, names_item: bool) -> Option<String> {
         let by = |session: &Option<String>| {
             session.as_ref().map(|id| format!(" (session {id})")).unwrap_or_default()

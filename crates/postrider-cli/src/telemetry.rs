@@ -4,6 +4,7 @@
 //! events with a sampled trace have spans, and spans never contain a payload, key or subject.
 
 mod collector;
+mod endpoint;
 mod tls;
 mod variables;
 
@@ -27,7 +28,7 @@ use tracing_subscriber::layer::{Context, Layer};
 use tracing_subscriber::registry::LookupSpan;
 
 use collector::Collector;
-pub(crate) use collector::check_url;
+pub(crate) use endpoint::check_url;
 pub(crate) use variables::Variables;
 
 /// The tracing target of exported spans.
@@ -53,7 +54,7 @@ pub(crate) fn flush() {
 impl Spans {
     /// Posts spans to `url`, such as `http://localhost:4318/v1/traces`.
     pub(crate) fn to(url: &str) -> Result<Self, String> {
-        collector::check_url(url)?;
+        check_url(url)?;
         let variables = Variables::from_environment();
         let exporter = SpanExporter::builder()
             .with_http()

@@ -3,8 +3,8 @@
 //! Invariant: a parameter that asks for security is translated or refused, never ignored.
 
 use super::keywords::{self, KEYWORDS, SSL_MODES};
+use super::pair::Pair;
 use super::sqlx;
-use super::syntax::Pair;
 
 /// What a foreign parameter means here.
 pub(crate) enum Meaning {

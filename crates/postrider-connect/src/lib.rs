@@ -11,6 +11,7 @@ mod environment;
 mod error;
 mod hosts;
 mod keywords;
+mod pair;
 mod parameters;
 mod passfile;
 mod password;

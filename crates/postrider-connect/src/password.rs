@@ -67,7 +67,7 @@ struct Source {
     histories: Mutex<HashMap<DatabaseLogin, Arc<History>>>,
 }
 
-// Keeps the types that hold a source unwind-safe. A callback's panic ends only its own task.
+// Keeps the types that have a source unwind-safe. A callback's panic ends only its own task.
 impl std::panic::UnwindSafe for PasswordSource {}
 impl std::panic::RefUnwindSafe for PasswordSource {}
 

@@ -1,6 +1,6 @@
 //! Connection service files, `pg_service.conf`: named groups of parameters.
 //!
-//! Errors give the file and the line number, never the line, which may hold a password.
+//! Errors give the file and the line number, never the line, which may contain a password.
 
 use std::path::{Path, PathBuf};
 

@@ -3,7 +3,7 @@
 //! sqlx reads `+` as a space, and libpq does not. Invariant: a value that works in libpq keeps its
 //! meaning, so `+` is a space only in the forms that libpq cannot use.
 
-use super::syntax::{Pair, decode};
+use crate::pair::{Pair, decode};
 
 /// The start of a certificate or a key in PEM format.
 const PEM_START: &str = "-----BEGIN";

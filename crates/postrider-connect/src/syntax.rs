@@ -5,15 +5,13 @@
 use percent_encoding::percent_decode_str;
 
 use super::dialects::{self, Meaning};
+use super::pair::{Pair, decode};
 use super::{keywords, misconfigured, sqlx, warn_once};
 use crate::Error;
 
 const EXAMPLE: &str = "the format is postgres://user:password@host:5432/database";
 const QUOTING: &str = "quote values with spaces, and escape ' and \\ in them: password='a b\\'c'";
 const MAX_BYTES: usize = 64 * 1024;
-
-/// A keyword and its value. Values are bytes because a password need not be UTF-8.
-pub(crate) type Pair = (String, Vec<u8>);
 
 /// Returns the parameters. Of two with the same name, the later takes precedence.
 pub(crate) fn parse(input: &str) -> Result<Vec<Pair>, Error> {
@@ -229,11 +227,6 @@ fn join_lists(mut pairs: Vec<Pair>) -> Vec<Pair> {
         }
     }
     pairs
-}
-
-/// Decodes percent escapes. A `%` that begins no escape stands for itself.
-pub(crate) fn decode(text: &str) -> Vec<u8> {
-    percent_decode_str(text).collect()
 }
 
 fn parse_keywords(text: &str) -> Result<Vec<Pair>, Error> {

@@ -26,6 +26,7 @@ mod steps;
 mod telemetry;
 mod wake;
 mod watch;
+mod web;
 mod webhook;
 
 use std::fmt;

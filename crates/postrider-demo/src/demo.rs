@@ -16,7 +16,9 @@ mod chaos;
 mod db;
 mod failure;
 mod fulfilment;
+mod handling;
 mod monitor;
+mod numbers;
 mod orders;
 mod partners;
 mod producer;
@@ -25,6 +27,7 @@ mod rng;
 mod sink;
 mod stats;
 mod supervisor;
+mod tally;
 mod verdict;
 mod view;
 mod worker;
@@ -39,7 +42,7 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 pub use args::Args;
-use chaos::{Chaos, Tally};
+use chaos::Chaos;
 use db::DemoDb;
 use failure::Failure;
 use monitor::Monitor;
@@ -49,9 +52,11 @@ use rng::Rng;
 use stats::Stats;
 use supervisor::Supervisor;
 use verdict::Verdict;
-use view::{View, counted};
+use view::View;
 
 use crate::broker::Broker;
+use numbers::counted;
+use tally::Tally;
 
 /// The default number of events.
 const EVENTS: u32 = 2_000;

@@ -7,7 +7,7 @@
 //! where the server's account has no access, or when npm skipped the script that links its
 //! libraries, or on Windows when its path has no ASCII form.
 
-use crate::search::versioned;
+use crate::versioned::versioned;
 use crate::{Binaries, FindError, cache, random, system};
 use std::fs;
 use std::hash::{DefaultHasher, Hasher as _};

@@ -36,7 +36,7 @@ pub enum FindError {
         directory.display()
     )]
     Unusable {
-        /// The directory which should hold `initdb` and `postgres`.
+        /// The directory which should contain `initdb` and `postgres`.
         directory: PathBuf,
         /// What is wrong with it.
         reason: String,
@@ -147,7 +147,7 @@ pub enum StartError {
     AlreadyRunning {
         /// The directory of the server.
         directory: PathBuf,
-        /// The process that holds the directory; empty if unknown.
+        /// The process that owns the directory; empty if unknown.
         owner: String,
     },
     /// The server exited before it was ready.

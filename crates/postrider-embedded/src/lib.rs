@@ -16,7 +16,7 @@
 //! - A server never outlives its [`PrivateServer`] or the owning process.
 //! - A server listens on 127.0.0.1 only, and every connection needs a random password.
 //! - An existing cluster is always complete: it is created under a temporary name and renamed.
-//! - At most one [`PrivateServer`] holds a directory at any time.
+//! - At most one [`PrivateServer`] owns a directory at any time.
 //!
 //! # Example
 //!
@@ -39,6 +39,7 @@ mod directory;
 #[cfg(feature = "download")]
 mod download;
 mod error;
+mod find;
 mod initdb;
 mod options;
 mod port;
@@ -48,10 +49,12 @@ mod search;
 mod server;
 mod system;
 mod version;
+mod versioned;
 
-pub use binaries::{Binaries, find_binaries, find_or_download};
+pub use binaries::Binaries;
 pub use broker::{BrokerKind, PrivateBroker, broker_places};
 pub use error::{BrokerError, FindError, StartError, StopError};
+pub use find::{find_binaries, find_or_download};
 pub use options::ServerOptions;
 #[doc(hidden)]
 pub use port::ReservedPort;

@@ -1,7 +1,8 @@
 //! Starts and stops the server's main process, the postmaster.
 
 use crate::directory::Directory;
-use crate::system::{self, ServerProcess, Shutdown};
+use crate::initdb::prepare;
+use crate::system::{self, ServerCommand, ServerProcess, Shutdown};
 use crate::{Binaries, StartError};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -56,7 +57,14 @@ impl Postmaster {
             arguments.extend(["-c".into(), format!("{name}={value}").into()]);
         }
 
-        ServerProcess::spawn(directory, binaries, &arguments).map(Self)
+        let server = ServerCommand {
+            programs: binaries.directory(),
+            arguments: &arguments,
+            log: &directory.log(),
+            temporary: directory.is_temporary().then(|| directory.path()),
+            prepare: &|command| prepare(command, directory),
+        };
+        ServerProcess::spawn(&server).map(Self)
     }
 
     pub(crate) fn pid(&self) -> u32 {

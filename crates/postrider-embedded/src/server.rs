@@ -2,8 +2,8 @@
 
 mod launch;
 
-use crate::binaries::find_major;
 use crate::directory::Directory;
+use crate::find::find_major;
 use crate::initdb::{SUPERUSER, ensure_cluster};
 use crate::options::ServerOptions;
 use crate::postmaster::{Postmaster, STOP_CLEANLY, STOP_IMMEDIATELY, STOP_SOON, Step};

@@ -20,7 +20,7 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 use tower_service::Service;
 
-use crate::failure::BLOCKED;
+use crate::guard::BLOCKED;
 use crate::{Failure, FailureKind, Guard, Proxy, address};
 
 /// The connect timeout per address, so that a dead address leaves time for the next.

@@ -10,9 +10,6 @@ use rustls::AlertDescription::{HandshakeFailure, InsufficientSecurity, ProtocolV
 
 use crate::Refused;
 
-/// The message for every blocked address.
-pub(crate) const BLOCKED: &str = "the URL points to an address that is not allowed";
-
 const UNTRUSTED_ADVICE: &str = "; the receiver must send its whole certificate chain, and a \
     private authority must be in the sender's --webhook-ca-file";
 

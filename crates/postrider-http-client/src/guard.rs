@@ -8,6 +8,9 @@ use ipnet::IpNet;
 
 use crate::address;
 
+/// The message for every blocked address.
+pub(crate) const BLOCKED: &str = "the URL points to an address that is not allowed";
+
 /// Checks addresses before the client connects to them.
 ///
 /// ```

@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use http::Uri;
 use url::{Host, Url};
 
-use crate::failure::BLOCKED;
+use crate::guard::BLOCKED;
 use crate::{Guard, address};
 
 /// The maximum URL length in bytes.

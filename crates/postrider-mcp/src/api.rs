@@ -52,7 +52,7 @@ impl Call {
     }
 
     /// Performs the request and returns the named fields of the response. The others are not
-    /// parsed: a payload may be large, or hold numbers and nesting that a [`Value`] cannot.
+    /// parsed: a payload may be large, or have numbers and nesting that a [`Value`] cannot.
     pub(crate) async fn read(self, caller: &Delegate, fields: &[&str]) -> Result<Value, Failure> {
         let text = self.send(caller).await?;
         let all = crate::shorten::members(&text).ok_or_else(Failure::unreadable)?;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::api::Failure;
 
 const DATABASE: &str = "database";
-/// The arguments that can hold an id such as `acme:42`.
+/// The arguments that can contain an id such as `acme:42`.
 const IDS: [&str; 3] = ["id", "event", "endpoint"];
 
 /// Describes the argument.

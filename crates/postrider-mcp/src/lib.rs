@@ -12,6 +12,7 @@
 
 mod api;
 mod approval;
+mod argument;
 mod confirmation;
 mod database;
 mod operation;

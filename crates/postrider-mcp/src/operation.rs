@@ -10,10 +10,12 @@ use std::sync::LazyLock;
 
 use axum::http::Method;
 use postrider_http::Delegate;
-use rmcp::model::{self, JsonObject};
+use rmcp::model;
+use rmcp::model::JsonObject;
 use serde_json::{Value, json};
 
 use crate::api::{Call, Failure, encode};
+use crate::argument::integer;
 use crate::database;
 use crate::tools::{TOOLS, Tool};
 
@@ -158,11 +160,6 @@ impl Operation {
             other => Ok(other.to_string()),
         }
     }
-}
-
-/// Reads an integer, which models often put in quotes.
-pub(crate) fn integer(value: &Value) -> Option<i64> {
-    value.as_i64().or_else(|| value.as_str()?.parse().ok())
 }
 
 /// Returns the schemas of an operation's parameters and body fields, and the names of the required

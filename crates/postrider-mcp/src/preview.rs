@@ -10,7 +10,7 @@ use rmcp::model::JsonObject;
 use serde_json::Value;
 
 use crate::api::{Call, Failure, encode};
-use crate::operation::integer;
+use crate::argument::integer;
 
 /// The change to preview.
 #[derive(Debug, Clone, Copy)]

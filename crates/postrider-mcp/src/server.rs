@@ -15,8 +15,9 @@ use rmcp::{ErrorData, RoleServer, ServerHandler};
 
 use crate::api::Failure;
 use crate::approval::{Approval, Channel, Decision};
+use crate::argument::integer;
 use crate::database;
-use crate::operation::{CONFIRMATION, LIMIT, OPERATIONS, Operation, integer};
+use crate::operation::{CONFIRMATION, LIMIT, OPERATIONS, Operation};
 use crate::shorten::{members, shorten};
 use crate::tools::Effect;
 

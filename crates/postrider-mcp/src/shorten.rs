@@ -89,7 +89,7 @@ fn join(parts: &[(String, &str)], limit: usize, depth: usize) -> Option<String> 
     Some(parts.collect::<Vec<_>>().join(","))
 }
 
-/// Replaces a part with a string that holds its beginning.
+/// Replaces a part with a string that contains its beginning.
 fn text(json: &str, limit: usize) -> String {
     let decoded = serde_json::from_str::<String>(json).ok();
     let whole = decoded.as_deref().unwrap_or(json);

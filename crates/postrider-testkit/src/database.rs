@@ -1,8 +1,9 @@
 //! A fresh database for one test.
 
-use crate::server::{TestServer, chain};
-use crate::{sweeper, template, url};
-use tokio_postgres::{Client, NoTls};
+use crate::connection::{connect, execute};
+use crate::server::TestServer;
+use crate::{connection, sweeper, template, url};
+use tokio_postgres::Client;
 
 /// Returns a row if the server supports `create database … strategy`.
 const HAS_STRATEGIES: &str = "select 1 where current_setting('server_version_num')::int >= 150000";
@@ -85,7 +86,7 @@ impl TestDatabase {
         if let Some(template) = template {
             create.push_str(&format!(" template {template}"));
             // Twice as fast as the default strategy, which copies pages through the WAL.
-            if template::returns_row(maintenance, HAS_STRATEGIES).await {
+            if connection::returns_row(maintenance, HAS_STRATEGIES).await {
                 create.push_str(" strategy file_copy");
             }
         }
@@ -141,27 +142,6 @@ impl Drop for TestDatabase {
         if self.is_temporary && !std::thread::panicking() {
             sweeper::execute_later(self.server_url.clone(), self.drop_statement());
         }
-    }
-}
-
-/// Connects and spawns a task to drive the connection.
-pub(crate) async fn connect(url: &str) -> Client {
-    match tokio_postgres::connect(url, NoTls).await {
-        Ok((client, connection)) => {
-            tokio::spawn(connection);
-            client
-        }
-        // Print only the address, to keep the password out of build logs.
-        Err(error) => {
-            panic!("cannot connect to the database at {}: {}", url::address_of(url), chain(&error))
-        }
-    }
-}
-
-/// Executes statements which must succeed.
-pub(crate) async fn execute(client: &Client, statements: &str) {
-    if let Err(error) = client.batch_execute(statements).await {
-        panic!("the test server rejected `{statements}`: {}", chain(&error));
     }
 }
 

@@ -36,6 +36,7 @@
 //! The helpers panic on failure, with a message that says what failed and how to fix it. If
 //! PostgreSQL is missing, the message says what to install.
 
+mod connection;
 mod database;
 mod node_package;
 mod pooler;

@@ -1,7 +1,8 @@
 //! Savings for Postrider's own tests, each of which runs in a process of its own and logs in about
 //! ten times. Not part of the public API.
 
-use crate::database::{execute, random_hex};
+use crate::connection::execute;
+use crate::database::random_hex;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::{Digest as _, Sha256};

@@ -3,7 +3,7 @@
 //! A template is prepared under a temporary name and then renamed, so one with its final name is
 //! always complete. An advisory lock ensures that only one process does the work.
 
-use crate::database::execute;
+use crate::connection::{execute, returns_row};
 use crate::url::with_database;
 use tokio_postgres::Client;
 
@@ -56,18 +56,6 @@ async fn finish(maintenance: &Client, unfinished: &str, name: &str) {
 
 async fn exists(maintenance: &Client, name: &str) -> bool {
     returns_row(maintenance, &format!("select 1 from pg_database where datname = '{name}'")).await
-}
-
-/// Whether a query returns a row.
-pub(crate) async fn returns_row(client: &Client, query: &str) -> bool {
-    match client.simple_query(query).await {
-        Ok(messages) => {
-            let is_row =
-                |message: &_| matches!(message, tokio_postgres::SimpleQueryMessage::Row(_));
-            messages.iter().any(is_row)
-        }
-        Err(error) => panic!("the test server rejected `{query}`: {error}"),
-    }
 }
 
 /// Computes 64-bit FNV-1a. Unlike the standard library's hashers, it is stable across processes and

@@ -23,7 +23,7 @@ pub use rustls::ClientConfig;
 use rustls::crypto::CryptoProvider;
 pub use rustls::pki_types::CertificateDer;
 pub use system::SystemStore;
-use verifier::{Rules, Verifier};
+use verifier::Verifier;
 
 /// Builds a TLS 1.2 and 1.3 configuration that trusts Mozilla's roots, the system's store and
 /// `additional`. Each additional certificate is an authority or a server's own certificate.
@@ -50,6 +50,6 @@ fn config_with(trust: web::Trust) -> ClientConfig {
         .with_safe_default_protocol_versions()
         .expect("ring has cipher suites for TLS 1.2 and 1.3")
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(Verifier::new(Rules::Web(trust))))
+        .with_custom_certificate_verifier(Arc::new(Verifier::new(trust)))
         .with_no_client_auth()
 }

@@ -48,7 +48,7 @@ impl std::error::Error for ParseError {}
 /// Returns a verifier that accepts any certificate, as `sslmode=prefer` does.
 #[must_use]
 pub fn encrypt_only() -> Arc<dyn ServerCertVerifier> {
-    Arc::new(Verifier::new(Rules::EncryptOnly))
+    Arc::new(Verifier::new(EncryptOnly))
 }
 
 /// The trusted certificates and the revocation lists. The default trusts nothing.
@@ -119,13 +119,13 @@ impl Trust {
     /// Returns a verifier of the certificate alone, as for `sslmode=verify-ca`.
     #[must_use]
     pub fn verify_ca(self) -> Arc<dyn ServerCertVerifier> {
-        Arc::new(Verifier::new(Rules::Libpq { trust: self, checks_name: false }))
+        Arc::new(Verifier::new(Verify { trust: self, checks_name: false }))
     }
 
     /// Returns a verifier of the certificate and the host name, as for `sslmode=verify-full`.
     #[must_use]
     pub fn verify_full(self) -> Arc<dyn ServerCertVerifier> {
-        Arc::new(Verifier::new(Rules::Libpq { trust: self, checks_name: true }))
+        Arc::new(Verifier::new(Verify { trust: self, checks_name: true }))
     }
 
     pub(crate) fn verify(&self, server: &Presented<'_>, checks_name: bool) -> Result<(), Error> {
@@ -157,5 +157,28 @@ impl Trust {
         }
 
         Ok(revocation::check(&chain, &self.revocations, server.now, server.algorithms)?)
+    }
+}
+
+/// The rules under which any certificate passes, as with `sslmode=prefer`.
+#[derive(Debug)]
+struct EncryptOnly;
+
+impl Rules for EncryptOnly {
+    fn check(&self, _: &Presented<'_>) -> Result<(), Error> {
+        Ok(())
+    }
+}
+
+/// The rules of `sslmode=verify-ca`, and with `checks_name` those of `verify-full`.
+#[derive(Debug)]
+struct Verify {
+    trust: Trust,
+    checks_name: bool,
+}
+
+impl Rules for Verify {
+    fn check(&self, server: &Presented<'_>) -> Result<(), Error> {
+        self.trust.verify(server, self.checks_name)
     }
 }

@@ -1,9 +1,11 @@
 //! The verifier of every TLS connection.
 //!
 //! rustls judges a certificate first. What it refuses passes only by an exception of the
-//! connection's rules: those of [`web`] or of [`libpq`].
+//! connection's rules: those of [`web`](crate::web) or of [`libpq`](crate::libpq).
 //!
 //! Invariant: under any rules, the server proves that it holds the key of its certificate.
+
+use std::fmt::Debug;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{self, WebPkiSupportedAlgorithms};
@@ -12,17 +14,10 @@ use rustls::server::ParsedCertificate;
 use rustls::{DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
 use crate::x509::{Algorithms, Certificate};
-use crate::{libpq, web};
 
-#[derive(Debug)]
-pub(crate) enum Rules {
-    Web(web::Trust),
-    Libpq {
-        trust: libpq::Trust,
-        checks_name: bool,
-    },
-    /// Any certificate passes, as with libpq's `sslmode=prefer`.
-    EncryptOnly,
+/// Decides which servers are trusted.
+pub(crate) trait Rules: Debug + Send + Sync + 'static {
+    fn check(&self, server: &Presented<'_>) -> Result<(), Error>;
 }
 
 /// The certificates that a server sent, and what they are checked for.
@@ -54,14 +49,14 @@ impl Presented<'_> {
 
 #[derive(Debug)]
 pub(crate) struct Verifier {
-    rules: Rules,
+    rules: Box<dyn Rules>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl Verifier {
-    pub(crate) fn new(rules: Rules) -> Self {
+    pub(crate) fn new(rules: impl Rules) -> Self {
         let algorithms = crate::provider().signature_verification_algorithms;
-        Self { rules, algorithms }
+        Self { rules: Box::new(rules), algorithms }
     }
 }
 
@@ -83,11 +78,7 @@ impl ServerCertVerifier for Verifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let server = Presented { leaf, intermediates, host, now, algorithms: self.algorithms.all };
-        match &self.rules {
-            Rules::Web(trust) => trust.verify(&server)?,
-            Rules::Libpq { trust, checks_name } => trust.verify(&server, *checks_name)?,
-            Rules::EncryptOnly => {}
-        }
+        self.rules.check(&server)?;
         Ok(ServerCertVerified::assertion())
     }
 

@@ -13,7 +13,7 @@ use x509_cert::Version;
 use x509_cert::ext::pkix::{BasicConstraints, KeyUsage, SubjectAltName};
 
 use crate::SystemStore;
-use crate::verifier::Presented;
+use crate::verifier::{Presented, Rules};
 use crate::x509::Certificate;
 
 #[derive(Debug)]
@@ -48,8 +48,10 @@ impl Trust {
             roots
         })
     }
+}
 
-    pub(crate) fn verify(&self, server: &Presented<'_>) -> Result<(), Error> {
+impl Rules for Trust {
+    fn check(&self, server: &Presented<'_>) -> Result<(), Error> {
         // Version 1 is refused even if the certificate is trusted.
         ParsedCertificate::try_from(server.leaf)?;
 
@@ -94,7 +96,7 @@ mod tests {
     use rustls::pki_types::{ServerName, UnixTime};
 
     use super::*;
-    use crate::verifier::{Rules, Verifier};
+    use crate::verifier::Verifier;
 
     /// Valid from 2020 to 2030.
     fn params(common_name: &str, alternative_name: Option<&str>) -> CertificateParams {
@@ -141,7 +143,7 @@ mod tests {
         ] {
             let now = UnixTime::since_unix_epoch(Duration::from_hours((year - 1970) * 365 * 24));
             let name = ServerName::try_from(host).expect("a name");
-            let verifier = Verifier::new(Rules::Web(Trust::new(vec![trusted.clone()])));
+            let verifier = Verifier::new(Trust::new(vec![trusted.clone()]));
             let result = verifier.verify_server_cert(presented, &[], &name, &[], now);
             assert!(format!("{result:?}").contains(expected), "{expected}: {result:?}");
         }
@@ -169,7 +171,7 @@ mod tests {
             own.is_ca = is_ca;
             let own = CertifiedIssuer::self_signed(own, key()).expect("signed");
             let other = params("b", Some("b")).signed_by(&key(), &own).expect("signed");
-            let verifier = Verifier::new(Rules::Web(Trust::new(vec![own.der().clone()])));
+            let verifier = Verifier::new(Trust::new(vec![own.der().clone()]));
 
             for (presented, host, is_trusted) in [(own.der(), "a", true), (other.der(), "b", false)]
             {

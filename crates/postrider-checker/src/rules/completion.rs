@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 
 use super::{Judge, Severity};
-use crate::evidence::{Fate, Id, Kind, NONE, Name, Produced};
+use crate::evidence::{Fate, Kind, NONE, Name, Produced};
 use crate::history::TIME_MAX;
+use crate::id::Id;
 use crate::{Action, Micros, Rule};
 
 /// For each coalescing recipient and key: the greatest position and the latest time delivered.

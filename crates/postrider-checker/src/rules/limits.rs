@@ -4,7 +4,8 @@
 //! run before its end, and the end of an open run is unknown.
 
 use super::{Judge, Severity};
-use crate::evidence::{Id, Kind, NONE, Run};
+use crate::evidence::{Kind, NONE, Run};
+use crate::id::Id;
 use crate::{Limit, Micros, Per, Rule};
 
 /// A rate limits claims. Starts follow them by up to this long, and may therefore bunch up.
@@ -66,7 +67,7 @@ impl Judge<'_> {
         }
     }
 
-    /// Follows a token bucket by the time at which it is full again.
+    /// Tracks a token bucket by the time at which it is full again.
     fn check_rate(&mut self, limit: &Limit, lane: &[(Id, &Run)]) {
         let Some((burst, per_ms)) = limit.rate else { return };
         let period = i128::from(per_ms) * 1000;

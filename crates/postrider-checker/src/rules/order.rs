@@ -2,10 +2,11 @@
 //!
 //! A kill or an outage excuses nothing here. A frozen process may still run a delivery that others
 //! have taken over, and a broker may get a whole batch again, but first arrivals stay in order.
-//! Arrivals at a pipelined recipient follow the weaker rule of `pipelining`.
+//! Arrivals at a pipelined recipient obey the weaker rule of `pipelining`.
 
 use super::{Judge, Severity};
-use crate::evidence::{Id, Kind, Run, id};
+use crate::evidence::{Kind, Run};
+use crate::id::{Id, id};
 use crate::{Action, Micros, Rule};
 
 /// A run in the sequence of one recipient, replay and key.

@@ -37,7 +37,7 @@ impl Judge<'_> {
             }
 
             let known = arrived.get(&step.position);
-            let must_not_follow = match known {
+            let must_not_come_after = match known {
                 None => furthest,
                 Some(known) if known.was_always_refused => furthest_success,
                 Some(_) => None,
@@ -50,7 +50,7 @@ impl Judge<'_> {
             }
 
             // A late item is judged by itself, and begins no repeat.
-            match must_not_follow.filter(is_ahead) {
+            match must_not_come_after.filter(is_ahead) {
                 Some(ahead) => self.check_late(step, ahead),
                 None => previous = Some(step),
             }

@@ -6,8 +6,9 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use super::{Subject, Tally};
-use crate::evidence::{Id, id};
+use super::Tally;
+use crate::id::{Id, id};
+use crate::violation::Subject;
 use crate::{Change, JobRow, Rule, Source};
 
 /// The most jobs of a key that are examined on each side of a claimed one. The nearest suffice,
@@ -28,7 +29,7 @@ pub(super) struct Tables {
     /// The subscriptions that are or were pipelined or without batches, so that one lease may have
     /// several jobs of a key.
     with_runs: HashSet<i64>,
-    /// The subscriptions that are or were pipelined to a sink, whose leases may follow each other.
+    /// The subscriptions that are or were pipelined to a sink, whose leases may be consecutive.
     following: HashSet<i64>,
     /// The sequence, position and id of ordered jobs.
     ordered: BTreeSet<(Id, i64, i64)>,
@@ -252,7 +253,7 @@ impl Tables {
             if other.token == job.token {
                 !takes_runs
             } else {
-                was_visible(other) && !self.may_follow(row, other)
+                was_visible(other) && !self.may_come_after(row, other)
             }
         };
 
@@ -277,7 +278,7 @@ impl Tables {
         };
 
         let runs_elsewhere = |other: &Job| {
-            other.token.is_some() && other.token != job.token && !self.may_follow(row, other)
+            other.token.is_some() && other.token != job.token && !self.may_come_after(row, other)
         };
         let rest =
             self.ordered.range((sequence, position, row.id)..=(sequence, i64::MAX, i64::MAX));
@@ -294,7 +295,7 @@ impl Tables {
 
     /// Whether a claimed job may run beside another of its key, because one session has both of a
     /// pipelined sink. A lease from before the witness started may be that session's.
-    fn may_follow(&self, row: &JobRow, other: &Job) -> bool {
+    fn may_come_after(&self, row: &JobRow, other: &Job) -> bool {
         let (Some(token), Some(other_token)) = (row.token, other.token) else { return false };
         let Some(session) = self.leases.get(&token) else { return false };
 

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::{Change, JobRow};
+use crate::change::{Change, JobRow};
 
 /// The id and the event of a job in a batch.
 pub(super) type Member = (i64, i64);

@@ -6,9 +6,9 @@ use serde_json::Value;
 
 use super::batches::{Batches, Members};
 use super::row::Row;
-use super::{Change, JobRow};
 use crate::Error;
-use crate::evidence::{self, Id};
+use crate::change::{Change, JobRow};
+use crate::id::{Id, id};
 
 /// Decodes each transaction once, in commit order.
 #[derive(Debug, Default)]
@@ -32,7 +32,7 @@ impl Decoder {
             let row = Row::parse(text)
                 .ok_or_else(|| Error::Answer("a WAL row has no table".to_owned()))?;
             if parent(row.table) == "event" {
-                let key = row.text("tenant").zip(row.text("key")).map(|key| evidence::id(&key));
+                let key = row.text("tenant").zip(row.text("key")).map(|key| id(&key));
                 keys.extend(row.number("seq").zip(key));
             }
             self.decode(&row, item_field, &mut changes).ok_or_else(|| {
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_is_followed_from_row_to_row() {
+    fn a_job_is_tracked_from_row_to_row() {
         let mut decoder = Decoder::default();
         for (rows, expected) in [
             (vec![row("INSERT", "1,2,3,4")], "+1 +2 +3 +4"),

@@ -3,8 +3,8 @@
 //! The plugin is `test_decoding`, because `pgoutput` needs a publication, and creating one is a
 //! write. Changes are consumed only after they are in the history, so a lost answer loses none.
 
-use super::Change;
 use super::decode::Decoder;
+use crate::change::Change;
 use crate::database::{literal, number, text};
 use crate::layout::Layout;
 use crate::{Database, Error, Fact, Writer, now};

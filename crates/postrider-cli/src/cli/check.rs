@@ -155,7 +155,7 @@ async fn check_histories(args: &Args, database: &Database<'_>) -> Result<Report,
     Ok(report)
 }
 
-/// Follows the WAL until the time is up or a signal arrives. Returns whether it kept up.
+/// Reads the WAL until the time is up or a signal arrives. Returns whether it kept up.
 async fn follow(database: &Database<'_>, writer: Writer, time: Duration) -> Result<bool, Failure> {
     let mut witness = Witness::start(database, Slot::Temporary, writer).await.map_err(no_slot)?;
     // Waits in a task that outlives this function, so that a second signal still ends the process.

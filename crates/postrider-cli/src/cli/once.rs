@@ -28,7 +28,7 @@ impl OnceArgs {
     }
 }
 
-/// Describes what a run has done, and what is left.
+/// Describes what a single run has done, and what is left.
 pub(super) fn describe(report: &RunReport) -> String {
     let end = if report.is_finished { "finished" } else { "stopped early" };
     let events = counted(report.fanned_out, "event");

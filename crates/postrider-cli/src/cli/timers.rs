@@ -1,4 +1,4 @@
-//! `postrider timers`: jobs that follow a column of a table.
+//! `postrider timers`: jobs that track a column of a table.
 //!
 //! An invalid timer exits with code 2 and a hint, and `delete` with code 1 if there is none.
 

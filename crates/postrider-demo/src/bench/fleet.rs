@@ -12,8 +12,8 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 
 use self::stage::{LIST, Stage, number, until};
 use super::load::Script;
-use super::panel::fetch;
 use super::report::{Metric, Report, median};
+use super::web::fetch;
 use super::{BenchError, Settings};
 
 const PROCESSES: usize = 3;

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use super::db::BenchDb;
 use super::report::{Metric, Report, median};
 use super::rounds::{order, quotient};
-use super::{BenchError, Settings, panel};
+use super::{BenchError, Settings, web};
 
 const SENDERS: usize = 32;
 const SIDES: [&str; 2] = ["api", "incoming"];
@@ -29,7 +29,7 @@ struct Sender {
 
 pub(crate) async fn incoming(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let engine = db.engine()?.start().await?;
-    let server = panel::serve(db, settings.program.pages, &engine).await?;
+    let server = web::serve(db, settings.program.pages, &engine).await?;
     let sender = Sender::set_up(server.address).await?;
 
     let mut rounds = Vec::new();

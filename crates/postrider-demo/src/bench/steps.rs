@@ -25,7 +25,7 @@ const GROUP_DELAY: &str = include_str!("../../bench/ours/steps_group_delay.sql")
 const SUBSCRIPTIONS: [&str; 3] = ["search.index", "webhooks", "audit"];
 /// The timeout for one side.
 const LIMIT: Duration = Duration::from_secs(600);
-/// The time after which a new engine follows its fan-outs for the waiting jobs.
+/// The time after which a new engine tracks its fan-outs for the waiting jobs.
 const WARM_UP: Duration = Duration::from_millis(700);
 
 /// Compares fan-out and drain with and without waiting jobs, and a drain with and without a group.

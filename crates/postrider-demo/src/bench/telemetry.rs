@@ -21,9 +21,9 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{Registry, reload};
 
 use super::db::BenchDb;
-use super::panel::{fetch, serve};
 use super::report::median;
 use super::rounds::{DRAIN_RATE, FILL_JOBS, order, quotient};
+use super::web::{fetch, serve};
 use super::{BenchError, Program, Settings};
 
 const TRACE_EVENTS: &str = include_str!("../../bench/ours/trace_events.sql");

@@ -26,7 +26,7 @@ const IS_PAID: &str = "select from ceiling.invoice where id = $1 and is_paid";
 const HAS_DUE_JOBS: &str = "select exists (select from {schema}.job where due_at <= now())";
 
 const SAMPLES: i64 = 50;
-/// The time that the engine gets to follow up on new waits.
+/// The time that the engine gets to check new waits.
 const WARM_UP: Duration = Duration::from_secs(1);
 const WAIT_TIMEOUT: Duration = Duration::from_secs(3600);
 

@@ -5,7 +5,7 @@
 //! restart ends the demo.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::Mutex;
@@ -15,8 +15,10 @@ use uuid::Uuid;
 
 use super::db::DemoDb;
 use super::failure::Failure;
+use super::numbers;
 use super::progress::Progress;
 use super::supervisor::Supervisor;
+use super::tally::Tally;
 use super::view::View;
 use super::worker::LEASE;
 
@@ -31,21 +33,6 @@ const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const RESCUE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum number of extra kills per run, each repeating a kill that interrupted no job.
 const MISSES_MAX: u32 = 5;
-
-/// Running totals for the live view.
-#[derive(Debug, Default)]
-pub(super) struct Tally {
-    /// Workers killed.
-    pub(super) kills: AtomicU64,
-    /// Jobs that were running in a worker when it was killed.
-    pub(super) running_at_kill: AtomicU64,
-    /// Interrupted jobs that were rescued.
-    pub(super) rescued: AtomicU64,
-    /// Webhooks that partners accepted.
-    pub(super) webhooks: AtomicU64,
-    /// Webhooks that partners rejected.
-    pub(super) refused_webhooks: AtomicU64,
-}
 
 /// The task that kills workers.
 pub(super) struct Chaos {
@@ -156,7 +143,7 @@ impl Chaos {
             _ => format!(
                 "Worker {number} (pid {pid}) was killed with {} running. The rescue \
                  starts once its {} s lease has expired and another worker notices.",
-                super::view::counted(jobs, "job"),
+                numbers::counted(jobs, "job"),
                 LEASE.as_secs()
             ),
         });

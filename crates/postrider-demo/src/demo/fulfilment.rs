@@ -11,8 +11,8 @@ use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Transaction};
 use uuid::Uuid;
 
+use super::handling::{AnyError, with_quick_retries};
 use super::orders::{OrderPaid, OrderPlaced};
-use super::worker::{AnyError, with_quick_retries};
 
 /// Selects the orders that have a process. `verdict.sql` selects the same.
 const EVERY_TENTH: &str = "$.data.order_id % 10 == 1";

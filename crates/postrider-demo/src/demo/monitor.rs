@@ -11,12 +11,13 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 use tokio_postgres::{Client, Row};
 
-use super::chaos::Tally;
 use super::failure::Failure;
+use super::numbers::thousands;
 use super::progress::Progress;
 use super::stats::{CHART_MAX, Stats};
 use super::supervisor::Supervisor;
-use super::view::{View, thousands};
+use super::tally::Tally;
+use super::view::View;
 
 /// The minimum polling interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

@@ -24,12 +24,12 @@ use tokio::time::Instant;
 use tokio_postgres::Statement;
 use uuid::Uuid;
 
-use super::chaos::Tally;
 use super::db::DemoDb;
 use super::failure::Failure;
+use super::tally::Tally;
 use super::view::View;
 
-/// Partners follow only this many orders, so the number of webhooks is bounded. Each order change
+/// Partners get only this many orders, so the number of webhooks is bounded. Each order change
 /// produces two events: one from the shop and one from the watched table.
 const ORDERS: i64 = 15;
 /// How many webhooks `shaky` rejects. Five failures in a row would suspend its deliveries for

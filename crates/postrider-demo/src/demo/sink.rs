@@ -10,8 +10,8 @@ use postrider::{Error, Subscription};
 use super::args::Args;
 use super::db::DemoDb;
 use super::failure::Failure;
+use super::handling::with_quick_retries;
 use super::view::View;
-use super::worker::with_quick_retries;
 use crate::broker::Broker;
 
 /// The subscription name, also hard-coded in `verdict.sql`.

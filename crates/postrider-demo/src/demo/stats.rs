@@ -1,6 +1,6 @@
 //! Formats the current statistics as lines that fit a terminal, or as a single log line.
 
-use super::view::thousands;
+use super::numbers::thousands;
 
 /// The sparkline's bars, from lowest to highest.
 const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];

@@ -7,7 +7,7 @@ use serde::Serialize;
 use tokio_postgres::Client;
 
 use super::failure::Failure;
-use super::view::thousands;
+use super::numbers::thousands;
 
 /// The result of the verdict query. The fields are the JSON output.
 #[derive(Debug, Clone, PartialEq, Serialize)]

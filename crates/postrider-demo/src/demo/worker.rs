@@ -18,13 +18,14 @@ use tokio_postgres::{Client, Statement};
 
 use super::db::ENGINE_SCHEMA;
 use super::failure::Failure;
+use super::handling::{AnyError, with_quick_retries};
 use super::orders::{OrderPaid, ROW_CHANGED, declared_types};
 use super::rng::{Rng, stream_of};
 use super::{fulfilment, partners};
 
 /// The line that a worker prints to standard output once it has started.
 pub(super) const READY: &str = "ready";
-/// The variable holding the key that decrypts endpoint secrets.
+/// The variable with the key that decrypts endpoint secrets.
 pub(super) const MASTER_KEY: &str = "POSTRIDER_MASTER_KEY";
 /// The variable that names a worker's connections. Here it overrides the URL.
 pub(super) const APPLICATION_NAME: &str = "PGAPPNAME";
@@ -45,9 +46,6 @@ const BUSY_PERCENT: u64 = 5;
 /// The default log filter. The demo shows a worker's last lines when it ends unexpectedly, and the
 /// audits that fail on purpose would crowd out the reason.
 const LOGGED: &str = "warn,postrider::attempt=off";
-
-/// The error of a handler that can fail in several ways.
-pub(super) type AnyError = Box<dyn std::error::Error + Send + Sync>;
 
 /// The payload of the watched table's events.
 #[derive(Debug, Deserialize)]
@@ -123,7 +121,7 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
         .name(name)
         .lease(LEASE)
         .drain_limit(Duration::from_secs(5));
-    // For `--sink`. The SQL sink is left out: it is unused and would hold a connection.
+    // For `--sink`. The SQL sink is left out: it is unused and would keep a connection.
     let brokers = postrider_sinks::all().into_iter().filter(|sink| sink.kind != SinkKind::Sql);
     builder = brokers.fold(builder, EngineBuilder::sink);
     for declared in declared_types().map_err(postrider::Error::from)? {
@@ -199,11 +197,6 @@ async fn book(
 
     transaction.execute_typed(include_str!("sql/ledger_insert.sql"), &values).await?;
     Ok(())
-}
-
-/// Lets a subscription retry within seconds.
-pub(super) fn with_quick_retries(subscription: Subscription) -> Subscription {
-    subscription.max_attempts(50).backoff(Backoff::Exponential { base_ms: 100, max_ms: 2_000 })
 }
 
 /// Indexes the current state of a batch's orders. The subscription coalesces, so an event only

@@ -1,4 +1,4 @@
-//! The npm package that holds PostgreSQL for this platform, and its transfer.
+//! The npm package that contains PostgreSQL for this platform, and its transfer.
 //!
 //! These builds bring their own OpenSSL, ICU, libxml2, time zones and contrib modules. They have
 //! `initdb`, `postgres` and `pg_ctl`, but no client such as `psql`. The digests are pinned, so the

@@ -4,11 +4,11 @@ mod account;
 mod broker;
 mod process;
 
+use crate::versioned::versioned;
 pub(crate) use account::Account;
 pub(crate) use broker::{broker_shell, kill_broker};
 pub(crate) use process::ServerProcess;
 
-use crate::search::versioned;
 use postrider_system::is_root;
 use std::fs::{self, Permissions};
 use std::io;

@@ -3,11 +3,11 @@
 mod account;
 mod process;
 
+use crate::versioned::versioned;
 pub(crate) use account::Account;
 pub(crate) use postrider_system::is_trusted;
 pub(crate) use process::ServerProcess;
 
-use crate::search::versioned;
 use std::io;
 use std::os::windows::process::CommandExt as _;
 use std::path::{Path, PathBuf};

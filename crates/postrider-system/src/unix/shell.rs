@@ -1,4 +1,4 @@
-//! Runs a user's script in `sh`, in a process group that holds all that it starts.
+//! Runs a user's script in `sh`, in a process group that contains all that it starts.
 
 use std::io;
 use std::process::Stdio;

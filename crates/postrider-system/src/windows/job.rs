@@ -1,4 +1,4 @@
-//! Job objects, which hold a process and all that it starts.
+//! Job objects, which contain a process and all that it starts.
 
 use std::io;
 use std::os::windows::io::{AsRawHandle as _, OwnedHandle};

@@ -1,4 +1,4 @@
-//! Runs a user's script in `cmd`, in a job object that holds all that it starts.
+//! Runs a user's script in `cmd`, in a job object that contains all that it starts.
 
 use std::io;
 use std::os::windows::io::{AsRawHandle as _, OwnedHandle};

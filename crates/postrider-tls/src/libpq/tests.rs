@@ -116,7 +116,7 @@ fn the_rules_for_other_servers_have_none_of_these_exceptions() {
     let authority = issue("db", Some(&root), UNCHANGED);
     let old = version_1(&common_name, Some(&root));
     let trust = crate::web::Trust::exclusive(vec![root.der().clone(), old.clone()]);
-    let web = Verifier::new(Rules::Web(trust));
+    let web = Verifier::new(trust);
     let host = "db".try_into().expect("a name");
     for leaf in [common_name.der(), authority.der(), &old] {
         assert!(verdict(leaf, &root, &root).starts_with("Ok"));

@@ -1,4 +1,4 @@
-//! The `timers` section: jobs that follow a column of a table.
+//! The `timers` section: jobs that track a column of a table.
 //!
 //! An active timer that matches the file is left alone, so reapplying a file locks no tables.
 

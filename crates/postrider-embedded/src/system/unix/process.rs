@@ -4,13 +4,10 @@
 //! we hold. If this process exits for any reason, including SIGKILL, the script sees EOF, stops the
 //! server and deletes temporary data.
 
-use crate::directory::Directory;
-use crate::initdb::prepare;
-use crate::system::Shutdown;
-use crate::{Binaries, StartError};
+use crate::StartError;
+use crate::system::{ServerCommand, Shutdown, program};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use std::ffi::OsString;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
@@ -29,23 +26,18 @@ pub(crate) struct ServerProcess {
 }
 
 impl ServerProcess {
-    /// Starts `postgres` with `arguments`.
-    pub(crate) fn spawn(
-        directory: &Directory,
-        binaries: &Binaries,
-        arguments: &[OsString],
-    ) -> Result<Self, StartError> {
-        let (temp_dir, stop_signal) = if directory.is_temporary() {
-            (directory.path().as_os_str(), "QUIT")
-        } else {
-            ("".as_ref(), "INT")
+    /// Starts `postgres`.
+    pub(crate) fn spawn(server: &ServerCommand<'_>) -> Result<Self, StartError> {
+        let (temp_dir, stop_signal) = match server.temporary {
+            Some(directory) => (directory.as_os_str(), "QUIT"),
+            None => ("".as_ref(), "INT"),
         };
 
         let mut command = Command::new("/bin/sh");
         command.args(["-c", WATCHDOG, "postrider-watchdog"]).arg(temp_dir).arg(stop_signal);
-        command.arg(directory.log()).arg(binaries.postgres()).args(arguments);
+        command.arg(server.log).arg(program(server.programs, "postgres")).args(server.arguments);
 
-        prepare(&mut command, directory);
+        (server.prepare)(&mut command);
         // A separate process group keeps Ctrl-C from reaching the server, so we decide when it
         // stops.
         command.process_group(0).stdin(Stdio::piped()).stdout(Stdio::piped());

@@ -4,12 +4,9 @@
 //! data then goes through crash recovery at the next start.
 
 use super::command;
-use crate::directory::Directory;
-use crate::initdb::prepare;
-use crate::system::{Shutdown, program};
-use crate::{Binaries, StartError};
+use crate::StartError;
+use crate::system::{ServerCommand, Shutdown, program};
 use postrider_system::RestrictedChild;
-use std::ffi::OsString;
 use std::fs::File;
 use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
@@ -23,21 +20,17 @@ pub(crate) struct ServerProcess {
 }
 
 impl ServerProcess {
-    /// Starts `postgres` with `arguments`.
-    pub(crate) fn spawn(
-        directory: &Directory,
-        binaries: &Binaries,
-        arguments: &[OsString],
-    ) -> Result<Self, StartError> {
-        let log = directory.log();
-        let log =
-            File::create(&log).map_err(StartError::io(format!("create {}", log.display())))?;
+    /// Starts `postgres`.
+    pub(crate) fn spawn(server: &ServerCommand<'_>) -> Result<Self, StartError> {
+        let log = server.log;
+        let log = File::create(log).map_err(StartError::io(format!("create {}", log.display())))?;
 
-        let mut command = command(&binaries.postgres());
-        prepare(command.args(arguments), directory);
+        let postgres = program(server.programs, "postgres");
+        let mut command = command(&postgres);
+        (server.prepare)(command.args(server.arguments));
         let child = RestrictedChild::spawn(&command, log)
-            .map_err(StartError::io(format!("run {}", binaries.postgres().display())))?;
-        Ok(Self { child, pg_ctl: program(binaries.directory(), "pg_ctl") })
+            .map_err(StartError::io(format!("run {}", postgres.display())))?;
+        Ok(Self { child, pg_ctl: program(server.programs, "pg_ctl") })
     }
 
     pub(crate) fn pid(&self) -> u32 {
