@@ -51,10 +51,6 @@ use crate::{Web, get};
 
 #[cfg(feature = "openapi")]
 pub use derivation::derive_document;
-pub(crate) use document::DOCUMENT;
-
-/// The maximum number of rows scanned for a page whose filter has no index, to keep responses fast.
-pub(crate) const SCAN_MAX: i64 = 5_000;
 
 /// Pagination for a list sorted by name.
 #[derive(Debug, Deserialize)]

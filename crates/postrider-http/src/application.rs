@@ -17,7 +17,7 @@ use postrider::{Error, Observer};
 use tokio::sync::watch;
 use tower::ServiceExt as _;
 
-use super::delegate::{Identity, Voucher};
+use super::identity::{Identity, Voucher};
 use super::{BasePath, Keys, Pages, Settings, Web, api, mount, origin};
 
 /// What an application mounts.

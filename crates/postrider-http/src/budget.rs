@@ -20,7 +20,7 @@ const KIB_PER_RESPONSE: usize = 8 * 1024;
 #[derive(Debug, Clone)]
 pub(crate) struct ResponseBudget(Arc<Semaphore>);
 
-/// A response body that holds its share of the budget until it is dropped.
+/// A response body that keeps its share of the budget until it is dropped.
 struct BudgetedBody {
     json: Vec<u8>,
     _permit: OwnedSemaphorePermit,

@@ -8,7 +8,6 @@
 mod fleet;
 mod search;
 
-use std::borrow::Cow;
 use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -17,24 +16,18 @@ use axum::extract::{FromRequestParts, OriginalUri};
 use axum::http::StatusCode;
 use axum::http::header::{AUTHORIZATION, FORWARDED, HOST};
 use axum::http::request::Parts;
-use postrider::admin::{Attention, Holder, RequestKey, Role, Sources, TOKEN_LOCAL, Via};
+use postrider::admin::{Attention, Holder, RequestKey, Role, Sources, Via};
 use postrider::{Fleet, SinkKind, Uuid};
 
-use super::delegate::{Identity, Voucher};
 use super::fleet::{Scope, is_shared};
 use super::hashing::Purpose;
+use super::identity::{Identity, LOCAL, Voucher, actor};
+use super::peer::{Peer, is_loopback_host};
 use super::tenant::Limited;
 use super::{Idempotency, Problem, RedactedAdmin, RedactedEndpoints, Web, cookie};
 
-/// The caller's name until the first token is created.
-const LOCAL: &str = "local";
-
 /// How often the credential of a waiting caller is checked again.
 pub(crate) const RECHECK_INTERVAL: Duration = Duration::from_secs(5);
-
-/// The address that a connection comes from.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Peer(pub(super) SocketAddr);
 
 /// A role that a handler requires.
 pub trait RequiredRole: Send + Sync + 'static {
@@ -373,11 +366,6 @@ impl Caller {
     }
 }
 
-/// Returns the audit log's name for the holder of a token.
-pub(super) fn actor(name: &str) -> &str {
-    if name == LOCAL { TOKEN_LOCAL } else { name }
-}
-
 /// Returns the path of a request. A nested router sees only its own part.
 fn path(parts: &Parts) -> &str {
     parts.extensions.get::<OriginalUri>().map_or(&parts.uri, |original| &original.0).path()
@@ -480,41 +468,4 @@ fn check_local(parts: &Parts) -> Result<(), Problem> {
     }
     Err(Problem::forbidden("no token exists yet, so only requests from localhost are accepted")
         .hint("create one with `postrider tokens create`; every caller then needs a token"))
-}
-
-/// Returns whether a `Host` header is a loopback address or `localhost`.
-pub(super) fn is_loopback_host(host: &str) -> bool {
-    let name = match host.rsplit_once(':') {
-        Some((name, port)) if port.bytes().all(|digit| digit.is_ascii_digit()) => name,
-        _ => host,
-    };
-    let address = name.trim_start_matches('[').trim_end_matches(']');
-    name.eq_ignore_ascii_case("localhost")
-        || address.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
-}
-
-/// Returns the session that a form belongs to: the cookie's, or else the local one. In an
-/// application, the caller's name stands for it.
-pub(super) fn form_session(request: &Parts) -> Cow<'_, str> {
-    match Identity::of_application(&request.extensions) {
-        // No cookie has a line break, so the sign-in page of a server never shows this token.
-        Some(identity) => format!("\n{}", identity.name).into(),
-        None => cookie::session(request).unwrap_or(LOCAL).into(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_loopback_hosts_are_local() {
-        for host in ["localhost", "LOCALHOST:1", "127.0.0.1:80", "127.9.9.9", "[::1]:80", "[::1]"] {
-            assert!(is_loopback_host(host), "{host}");
-        }
-        for host in ["", "example.com", "localhost.example.com:80", "10.0.0.1", "127.0.0.1.nip.io"]
-        {
-            assert!(!is_loopback_host(host), "{host}");
-        }
-    }
 }

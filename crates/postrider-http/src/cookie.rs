@@ -8,7 +8,7 @@ use axum::http::header::{COOKIE, HOST, ORIGIN};
 use axum::http::request::Parts;
 
 use super::BasePath;
-use super::caller::is_loopback_host;
+use super::peer::is_loopback_host;
 
 /// A copy without `Secure` for `http://localhost`, where Safari drops secure cookies.
 const LOOPBACK_NAME: &str = "postrider-localhost";

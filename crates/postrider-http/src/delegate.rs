@@ -8,7 +8,6 @@ use std::sync::LazyLock;
 
 use axum::body::Body;
 use axum::extract::{FromRequestParts as _, Request};
-use axum::http::Extensions;
 use axum::http::header::{AUTHORIZATION, COOKIE};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
@@ -20,40 +19,16 @@ use tokio::sync::watch;
 use tower::ServiceExt as _;
 use tower_http::catch_panic::CatchPanicLayer;
 
-use super::caller::actor;
 use super::fleet::Scope;
 use super::hashing::{Keys, Purpose, hex, secret};
+use super::identity::{Identity, Voucher, actor};
+use super::operation::DOCUMENT;
 use super::{As, Databases, Problem, Settings, Viewer, Web, api, limits};
 
 static ROUTES: LazyLock<Router<Web>> = LazyLock::new(|| {
     let routes = api::routes().layer(middleware::from_fn(limits::apply));
     routes.layer(CatchPanicLayer::custom(limits::panicked))
 });
-
-/// The caller of a delegated request.
-#[derive(Debug, Clone)]
-pub(super) struct Identity {
-    /// The actor in the audit log.
-    pub(super) name: String,
-    pub(super) role: Role,
-    pub(super) via: Via,
-    pub(super) voucher: Voucher,
-}
-
-/// Who authenticated the caller of a delegated request.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Voucher {
-    Delegate,
-    /// The application in whose router the routes are mounted.
-    Application,
-}
-
-impl Identity {
-    /// Returns the caller of a request that came through an application's router.
-    pub(super) fn of_application(request: &Extensions) -> Option<&Self> {
-        request.get::<Self>().filter(|identity| identity.voucher == Voucher::Application)
-    }
-}
 
 /// Access to the API on behalf of one caller. The audit log names the caller and the protocol, as
 /// in `alice (MCP)`.
@@ -132,7 +107,7 @@ impl Delegate {
 
     /// Returns the OpenAPI document of the operations that can be called.
     pub fn document() -> String {
-        api::DOCUMENT.to_owned()
+        DOCUMENT.to_owned()
     }
 
     /// Returns the caller's name in the audit log.

@@ -12,25 +12,14 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use postrider::Fleet;
 
-use super::delegate::Identity;
 use super::fleet::Scope;
+use super::identity::Identity;
 use super::mount::{self, Area, Location};
-use super::{BasePath, Logo, Pages, Portal, Problem, Web, portal_session};
+use super::portal_settings::PortalContext;
+use super::{BasePath, Pages, Problem, Web, portal_session};
 
 /// The maximum size of a plain-text rejection that is quoted on a page, in bytes.
 const REJECTION_BYTES_MAX: usize = 1024;
-
-/// The portal in which a problem occurred.
-#[derive(Debug, Clone)]
-#[non_exhaustive]
-pub struct PortalContext {
-    /// The portal's settings.
-    pub settings: Portal,
-    /// The portal's logo.
-    pub logo: Option<Logo>,
-    /// The path of the tenant's endpoint list, if the link has a valid signature.
-    pub base: Option<String>,
-}
 
 /// Returns whether the client accepts HTML.
 pub(super) fn wants_page(headers: &HeaderMap) -> bool {

@@ -20,8 +20,8 @@ use tokio::sync::{OnceCell, Semaphore};
 
 pub use self::overview::{FleetFilter, FleetPage};
 pub use self::scope::split_id;
-pub(crate) use self::scope::{Scope, is_shared, route};
-pub use self::search::{FleetMatch, FleetMatches, FleetSearch, Unsearched};
+pub(crate) use self::scope::{Scope, is_name, is_shared, resource};
+pub use self::search::{FleetMatches, FleetSearch, Unsearched};
 use self::turns::{DATABASE_TURNS, LARGE_BODY_TURNS, POOL_SIZE, Server, Turn};
 use crate::Problem;
 
@@ -34,7 +34,7 @@ const WAITERS_MAX: usize = 384;
 /// How many databases are searched at once, over all servers and callers.
 const SEARCHES_MAX: usize = 32;
 
-/// The listed databases of a fleet. It follows the list, and connects on demand. Cheap to clone.
+/// The listed databases of a fleet. It tracks the list, and connects on demand. Cheap to clone.
 #[derive(Clone)]
 pub struct Databases(Arc<Shared>);
 
@@ -89,7 +89,7 @@ impl Databases {
         });
         shared.read_list(&fleet, &main).await?;
 
-        tokio::spawn(follow_list(Arc::downgrade(&shared), fleet, main));
+        tokio::spawn(track_list(Arc::downgrade(&shared), fleet, main));
         tokio::spawn(close_unused_pools(Arc::downgrade(&shared)));
         Ok(Self(shared))
     }
@@ -159,7 +159,7 @@ impl Shared {
 }
 
 /// Reads the list of databases again and again, until the last [`Databases`] is dropped.
-async fn follow_list(shared: Weak<Shared>, fleet: Fleet, main: Database) {
+async fn track_list(shared: Weak<Shared>, fleet: Fleet, main: Database) {
     loop {
         tokio::time::sleep(LIST_INTERVAL).await;
         let Some(shared) = shared.upgrade() else { return };

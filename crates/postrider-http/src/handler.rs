@@ -12,7 +12,7 @@ use axum::response::Response;
 use axum::routing::{self, MethodFilter, MethodRouter};
 
 use crate::Web;
-use crate::input::Operation;
+use crate::operation::Operation;
 
 /// What axum makes of a call to any `async` function.
 type ResponseFuture = Pin<Box<dyn Future<Output = Response> + Send>>;

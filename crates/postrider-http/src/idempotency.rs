@@ -16,6 +16,7 @@ use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
 use super::hashing::{Keys, Purpose};
+use super::operation::Operation;
 use super::{Problem, Web, input};
 
 /// The header.
@@ -67,7 +68,7 @@ impl<T: DeserializeOwned> FromRequest<Web> for IdempotentBody<T> {
 
     async fn from_request(request: Request, _: &Web) -> Result<Self, Problem> {
         let key = key_in(request.headers())?;
-        let operation = input::Operation::of(request.extensions());
+        let operation = Operation::of(request.extensions());
         let bytes = input::read(request).await?;
 
         let untraced = key.as_ref().and_then(|_| without_trace(&bytes));

@@ -3,7 +3,7 @@
 //! A success has no body unless a handshake asks for one, because Slack would show it in the chat.
 //!
 //! A signature covers the whole body, so anybody can make the server take one in. A body therefore
-//! arrives in a [`spool`], where a slow sender holds up nobody, and only a complete one waits for
+//! arrives in a [`spool`], where a slow sender delays nobody, and only a complete one waits for
 //! its [`turn`] to be loaded, verified and recorded.
 
 mod buffer;
@@ -84,7 +84,7 @@ async fn receive(
     // The request may wait long behind large bodies. That is better than a timeout, because its
     // sender may never repeat it.
     if let Some(overtime) = extensions.get::<Overtime>() {
-        overtime.ask();
+        overtime.ask(timed_out);
     }
 
     let request = Request { receivers, name, extensions, headers };

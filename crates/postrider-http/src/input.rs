@@ -4,8 +4,6 @@
 //! and 408 for one that times out. Invariants: the input of an API operation is within its declared
 //! limits; numbers in payloads are never parsed, so they keep their precision.
 
-mod declared;
-
 use std::error::Error as _;
 use std::time::Duration;
 
@@ -18,11 +16,8 @@ use postrider::input;
 use serde::de::DeserializeOwned;
 use time::{OffsetDateTime, UtcOffset};
 
-pub(crate) use self::declared::Operation;
-use self::declared::Refusal;
-#[cfg(feature = "openapi")]
-pub(crate) use self::declared::{UNLESS_STORED, WORD_BYTES_MAX};
 use super::fleet::Scope;
+use super::operation::{Operation, Refusal};
 use super::tenant::{Limited, Rule, TENANT};
 use super::{Problem, Web};
 
@@ -107,14 +102,6 @@ fn body_problem(error: &input::InputError) -> Problem {
 pub(crate) fn in_utc(field: &str, at: OffsetDateTime) -> Result<OffsetDateTime, Problem> {
     let utc = at.checked_to_offset(UtcOffset::UTC).filter(|utc| (0..=9999).contains(&utc.year()));
     utc.ok_or_else(|| Problem::invalid(field, format!("{field}: the year is out of range")))
-}
-
-/// Rejects an invalid tenant name.
-pub(crate) fn check_tenant(tenant: &str) -> Result<(), Problem> {
-    if tenant.len() <= 255 && !tenant.contains('\0') {
-        return Ok(());
-    }
-    Err(Problem::invalid("tenant", "tenant: is longer than 255 bytes or contains NUL"))
 }
 
 /// The parsed query string.

@@ -23,22 +23,30 @@ mod declared_schedule;
 mod delegate;
 mod error_page;
 mod fleet;
+mod fleet_router;
+mod found;
 mod handler;
 mod hashing;
 mod health;
 mod idempotency;
+mod identity;
 mod incoming;
 mod input;
 mod limits;
 mod listen;
+mod listen_address;
 mod logo;
 mod metrics;
 mod mount;
 mod oidc;
+mod operation;
 mod origin;
+mod peer;
 mod portal_session;
+mod portal_settings;
 mod problem;
 mod redaction;
+mod return_path;
 mod search;
 mod session;
 mod settings;
@@ -46,6 +54,7 @@ mod state;
 mod tenant;
 mod throttle;
 mod time_limit;
+mod web_address;
 mod write_timeout;
 
 use axum::response::Response;
@@ -61,22 +70,20 @@ pub use caller::{Administrator, As, Operator, RequiredRole, Viewer};
 pub use color::Color;
 pub use declared_schedule::{DeclaredSchedule, Tick};
 pub use delegate::Delegate;
-pub use error_page::PortalContext;
 pub use fleet::{
-    Databases, FleetFilter, FleetMatch, FleetMatches, FleetPage, FleetSearch, Unsearched, split_id,
+    Databases, FleetFilter, FleetMatches, FleetPage, FleetSearch, Unsearched, split_id,
 };
 pub use handler::{get, post};
 pub use hashing::{Keys, Purpose, new_token};
 pub use input::{Path, Query};
 pub use limits::Framed;
-pub use listen::{IncomingServer, Listen, Server, Site, bind};
+pub use listen::{IncomingServer, Server, Site, bind};
 pub use logo::Logo;
 pub use oidc::{ClientSecret, Issuer, Oidc, OidcError, OidcSettings, PERSON_PREFIX, RequiredClaim};
 pub use portal_session::{PortalLink, PortalSession};
 pub use problem::Problem;
 pub use redaction::{RedactedAdmin, RedactedEndpoints, Redaction, Rule, ShownJob, Visibility};
 pub use search::Matches;
-pub use settings::{Origin, Portal, Settings, WebAddress};
 pub use state::Web;
 pub use time_limit::{BulkOutcome, with_time_limit};
 
@@ -93,8 +100,14 @@ pub use {
 };
 
 use caller::{Consumer, Producer};
+pub use found::FleetMatch;
 use idempotency::{Idempotency, IdempotentBody};
-use input::{Body, check_tenant, in_utc};
+use input::{Body, in_utc};
+pub use listen_address::Listen;
+pub use portal_settings::{Portal, PortalContext};
+pub use settings::Settings;
+use tenant::check_tenant;
+pub use web_address::{Origin, WebAddress};
 
 /// The HTML pages, which the panel crate provides.
 #[derive(Debug, Clone, Copy)]
@@ -111,7 +124,7 @@ pub struct Pages {
 fn router(web: &Web, pages: Pages, extra: Router<Web>) -> Router {
     let panel = (pages.router)()
         .merge(session::router())
-        .merge(oidc::router())
+        .merge(session::oidc::router())
         .layer(middleware::from_fn_with_state(web.clone(), origin::check_form))
         .layer(middleware::from_fn(session::redirect_to_sign_in));
 
@@ -126,7 +139,7 @@ fn router(web: &Web, pages: Pages, extra: Router<Web>) -> Router {
 
     let Some(databases) = web.fleet() else { return routes };
     let web = web.clone();
-    fleet::route(routes, databases.clone(), move || mount::base_paths(&web))
+    fleet_router::route(routes, databases.clone(), move || mount::base_paths(&web))
 }
 
 /// Adds what all routes share: base paths, the origin check, limits, error pages and headers.

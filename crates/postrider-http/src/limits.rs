@@ -5,8 +5,7 @@
 
 use std::any::Any;
 use std::pin::pin;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::extract::Request;
@@ -16,7 +15,10 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use tokio::time::timeout;
 
-use super::{Problem, incoming};
+use super::Problem;
+
+/// The maximum number of rows scanned for a page whose filter has no index, to keep responses fast.
+pub(crate) const SCAN_MAX: i64 = 5_000;
 
 /// The time a handler has to start its response. It exceeds any wait that a client can request.
 const TIME_MAX: Duration = Duration::from_secs(60);
@@ -53,11 +55,12 @@ impl Framed {
 
 /// An extension of each request, with which an incoming webhook can ask for more time.
 #[derive(Clone, Default)]
-pub(super) struct Overtime(Arc<AtomicBool>);
+pub(super) struct Overtime(Arc<OnceLock<fn() -> Response>>);
 
 impl Overtime {
-    pub(super) fn ask(&self) {
-        self.0.store(true, Ordering::Relaxed);
+    /// Asks for more time. If that runs out too, the response is that of `timed_out`.
+    pub(super) fn ask(&self, timed_out: fn() -> Response) {
+        self.0.get_or_init(|| timed_out);
     }
 }
 
@@ -68,8 +71,10 @@ pub(super) async fn apply(mut request: Request, next: Next) -> Response {
 
     let mut running = pin!(next.run(request));
     let mut ended = timeout(TIME_MAX, &mut running).await;
-    if ended.is_err() && overtime.0.load(Ordering::Relaxed) {
-        ended = Ok(timeout(OVERTIME, running).await.unwrap_or_else(|_| incoming::timed_out()));
+    if ended.is_err()
+        && let Some(timed_out) = overtime.0.get()
+    {
+        ended = Ok(timeout(OVERTIME, running).await.unwrap_or_else(|_| timed_out()));
     }
 
     ended.unwrap_or_else(|_| timeout_problem().into_response())
@@ -113,7 +118,7 @@ mod tests {
         for (asks, seconds, expected) in [(false, 61, 503), (true, 299, 200), (true, 301, 503)] {
             let handler = move |Extension(overtime): Extension<Overtime>| async move {
                 if asks {
-                    overtime.ask();
+                    overtime.ask(crate::incoming::timed_out);
                 }
                 tokio::time::sleep(Duration::from_secs(seconds)).await;
             };

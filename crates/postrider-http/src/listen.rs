@@ -5,7 +5,6 @@
 //! shutdown, running requests get [`DRAIN_MAX`] to finish, and [`Detached`] ones longer.
 
 use std::net::SocketAddr;
-use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,10 +24,11 @@ use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinHandle;
 use tower::ServiceExt as _;
 
-use super::caller::Peer;
 use super::incoming::Detached;
+use super::listen_address::Listen;
+use super::peer::Peer;
 use super::write_timeout::WriteTimeout;
-use super::{BasePath, Databases, Keys, Oidc, Pages, Settings, Web, fleet};
+use super::{BasePath, Databases, Keys, Oidc, Pages, Settings, Web, fleet_router};
 
 /// The log target, which log filters refer to.
 const LOG: &str = "postrider::http::listen";
@@ -49,32 +49,6 @@ const DRAIN_MAX: Duration = Duration::from_secs(5);
 const FLUSH_MAX: Duration = Duration::from_secs(2);
 /// The delay after a failed accept, for example because of too many open files.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
-
-/// Where to listen.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Listen {
-    /// Do not listen.
-    Off,
-    /// Listen on `HOST:PORT`.
-    At(String),
-}
-
-impl FromStr for Listen {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        // `0` does not mean `off`, because it could also be meant as a port.
-        if text != "0" && postrider::input::parse_switch(text) == Ok(false) {
-            return Ok(Self::Off);
-        }
-        match text.rsplit_once(':') {
-            Some((host, port)) if !host.is_empty() && port.parse::<u16>().is_ok() => {
-                Ok(Self::At(text.to_owned()))
-            }
-            _ => Err("expected HOST:PORT, such as 127.0.0.1:8340, or `off`".to_owned()),
-        }
-    }
-}
 
 /// The routes that a server adds to the API, and how people reach them and sign in.
 pub struct Site {
@@ -214,7 +188,7 @@ impl Server {
                 admin.flush_counts().await;
             }
         };
-        // A chart can bear the loss, so an outage does not hold up the shutdown.
+        // A chart can bear the loss, so an outage does not delay the shutdown.
         let _ = tokio::time::timeout(FLUSH_MAX, flushing).await;
     }
 }
@@ -243,7 +217,7 @@ impl IncomingServer {
     ) -> Self {
         let mut router = super::incoming_router(admin, webhooks);
         if let Some(databases) = fleet {
-            router = fleet::route(router, databases, Vec::new);
+            router = fleet_router::route(router, databases, Vec::new);
         }
 
         let (address, accepting) = Accepting::start(listener, router);

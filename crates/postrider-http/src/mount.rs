@@ -15,14 +15,14 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use tower::ServiceExt as _;
 
-use super::caller::Peer;
 use super::fleet::{Scope, is_shared};
+use super::peer::Peer;
 use super::{BasePath, Problem, Web};
 
 const PORTAL: &str = "/portal/";
 const ASSETS: &str = "/assets/";
 
-/// The HTML attributes that hold a URL.
+/// The HTML attributes that contain a URL.
 const URL_ATTRIBUTES: [&str; 4] = ["href", "src", "action", "formaction"];
 
 /// The configured base paths.

@@ -8,33 +8,35 @@
 //! but it refuses a token or a discovery document over the type of a field that a sign-in never
 //! reads, and providers send such fields.
 
-mod attempt;
+pub(crate) mod attempt;
 mod cache;
+pub(crate) mod callback;
 mod check;
-mod claims;
-mod failure;
+pub(crate) mod claims;
+pub(crate) mod failure;
 mod flow;
 mod id_token;
 mod provider;
-mod routes;
 mod settings;
 mod signature;
+mod tokens;
 
 use std::fmt;
 use std::sync::Arc;
 
-pub(super) use routes::router;
 pub use settings::{ClientSecret, Issuer, OidcError, OidcSettings, RequiredClaim};
 
-use crate::WebAddress;
-use crate::session::with_next;
+use crate::return_path::with_next;
+use crate::{Keys, WebAddress};
+use attempt::Attempt;
+use failure::Failure;
 use provider::Provider;
 
 /// The start of the name of everyone who signs in with OpenID Connect.
 pub const PERSON_PREFIX: &str = "oidc:";
 
 /// The log target, which log filters refer to.
-const LOG: &str = "postrider::http::oidc";
+pub(crate) const LOG: &str = "postrider::http::oidc";
 
 const PRIVATE_ACCOUNTS: &str = "Google also signs in private accounts that have a company \
     address, even after their owners have left";
@@ -42,9 +44,9 @@ const PRIVATE_ACCOUNTS_ADVICE: &str = "add hd=YOUR_DOMAIN to oidc_required_claim
     people by the claim `sub` instead of `email`";
 
 /// The route that sends the browser to the provider.
-const START: &str = "/sign-in/oidc";
+pub(crate) const START: &str = "/sign-in/oidc";
 /// The route to which the provider sends the browser back.
-const CALLBACK: &str = "/sign-in/oidc/callback";
+pub(crate) const CALLBACK: &str = "/sign-in/oidc/callback";
 
 /// Sign-in with one identity provider. Cheap to clone.
 #[derive(Clone)]
@@ -76,11 +78,20 @@ impl Oidc {
         self.settings().redirect_uri()
     }
 
+    /// Returns the provider's URL at which an attempt begins.
+    pub(crate) async fn authorization_url(
+        &self,
+        attempt: &Attempt,
+        keys: &Keys,
+    ) -> Result<String, Failure> {
+        self.0.authorization_url(attempt, keys).await
+    }
+
     pub(crate) fn sign_out_address(&self) -> Option<&WebAddress> {
         self.settings().sign_out_address.as_ref()
     }
 
-    fn settings(&self) -> &OidcSettings {
+    pub(crate) fn settings(&self) -> &OidcSettings {
         &self.0.settings
     }
 }

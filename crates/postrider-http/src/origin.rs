@@ -10,7 +10,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 
-use super::caller::form_session;
+use super::identity::form_session;
 use super::{Problem, Web};
 
 /// The maximum size of a form, in bytes.

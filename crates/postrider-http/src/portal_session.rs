@@ -117,7 +117,7 @@ pub(super) fn base_of(keys: &Keys, path: &str) -> Option<String> {
     verify(keys, token).map(|_| format!("/portal/{token}/endpoints"))
 }
 
-/// The path parameter that holds a link's token.
+/// The path parameter that has a link's token.
 #[derive(Deserialize)]
 struct LinkPath {
     token: String,

@@ -1,6 +1,6 @@
 //! Masks the parts of payloads that only admins may see.
 //!
-//! This module holds the library's handles, and nothing leaves them unredacted. Handlers and pages
+//! This module owns the library's handles, and nothing leaves them unredacted. Handlers and pages
 //! get only [`RedactedAdmin`] and [`RedactedEndpoints`]. The exceptions are the deprecated
 //! functions in `compatibility.rs`, which the program's own crates cannot call.
 //!

@@ -1,20 +1,21 @@
 //! Finds events and jobs in one database by a text whose meaning is not known.
 //!
 //! Ids and idempotency keys have indexes. Subjects, keys and arguments have none, so only the
-//! newest rows are read for them. Invariant: a match holds neither payload nor error.
+//! newest rows are read for them. Invariant: a match has neither payload nor error.
 
 use std::cmp::Reverse;
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use postrider::Fleet;
-use postrider::admin::{
-    EventFilter, EventRef, EventSearch, EventSummary, JobFilter, JobSearch, JobSummary,
-};
+use postrider::admin::{EventFilter, EventRef, EventSearch, JobFilter, JobSearch};
 use serde_json::Value;
 
-use crate::api::SCAN_MAX;
+use crate::found::{by_id, event, job, of_event, of_job};
+use crate::limits::SCAN_MAX;
 use crate::{
-    FleetMatch, Idempotency, Problem, RedactedAdmin, Unsearched, Web, idempotency, split_id,
+    Databases, FleetMatch, FleetMatches, Idempotency, Problem, RedactedAdmin, Unsearched, Web,
+    idempotency, split_id,
 };
 
 /// The longest search text. No subject or key is longer.
@@ -97,6 +98,21 @@ impl TextSearch {
         Ok(found)
     }
 
+    /// Runs the search in all databases of a fleet.
+    pub(crate) async fn run_everywhere(
+        self,
+        fleet: &Databases,
+        main: &RedactedAdmin,
+    ) -> Result<FleetMatches, Problem> {
+        let search = Arc::new(self);
+        let in_one = move |name: String, admin| async move {
+            let mut found = search.run(&name, &admin).await?;
+            found.items.append(&mut found.by_id);
+            Ok((found.items, found.has_older_events || found.has_older_jobs))
+        };
+        fleet.search_all(main, in_one).await
+    }
+
     async fn scan(&self, database: &str, admin: &RedactedAdmin) -> Result<Matches, Problem> {
         let text = Some(self.text.clone());
         let limit = MATCHES_MAX;
@@ -160,70 +176,5 @@ impl TextSearch {
             items.extend(job(database, admin, id).await?);
         }
         Ok(items)
-    }
-}
-
-/// Finds the event and the job with an id.
-pub(crate) async fn by_id(
-    database: &str,
-    admin: &RedactedAdmin,
-    id: EventRef,
-) -> Result<Vec<FleetMatch>, Problem> {
-    let mut items = Vec::from_iter(event(database, admin, id).await?);
-    if let EventRef::Seq(number) = id {
-        items.extend(job(database, admin, number).await?);
-    }
-    Ok(items)
-}
-
-async fn event(
-    database: &str,
-    admin: &RedactedAdmin,
-    id: EventRef,
-) -> Result<Option<FleetMatch>, Problem> {
-    let Some(found) = admin.event(id).await? else { return Ok(None) };
-    Ok(found.event.map(|event| FleetMatch {
-        database: database.to_owned(),
-        object: "event",
-        id: format!("{database}:{}", found.seq),
-        name: event.event_type,
-        subject: Some(event.subject),
-        tenant: event.tenant,
-        state: found.state.as_str(),
-        at: event.occurred_at,
-    }))
-}
-
-async fn job(
-    database: &str,
-    admin: &RedactedAdmin,
-    id: i64,
-) -> Result<Option<FleetMatch>, Problem> {
-    Ok(admin.job(id).await?.map(|job| of_job(database, job.summary)))
-}
-
-pub(crate) fn of_event(database: &str, event: EventSummary) -> FleetMatch {
-    FleetMatch {
-        database: database.to_owned(),
-        object: "event",
-        id: format!("{database}:{}", event.seq),
-        name: event.event_type,
-        subject: Some(event.subject),
-        tenant: event.tenant,
-        state: event.state.as_str(),
-        at: event.occurred_at,
-    }
-}
-
-pub(crate) fn of_job(database: &str, job: JobSummary) -> FleetMatch {
-    FleetMatch {
-        database: database.to_owned(),
-        object: "job",
-        id: format!("{database}:{}", job.id),
-        name: job.subscription,
-        subject: job.subject,
-        tenant: job.tenant,
-        state: job.state.as_str(),
-        at: job.created_at,
     }
 }

@@ -3,25 +3,29 @@
 //! Invariants: the session cookie is hidden from scripts, is sent only over HTTPS or loopback, and
 //! stops working when its token is revoked.
 
+pub(super) mod oidc;
+
 use std::time::Duration;
 
 use axum::extract::{Request, State};
+use axum::http::StatusCode;
 use axum::http::header::{LOCATION, ORIGIN, REFRESH, SET_COOKIE};
 use axum::http::request::Parts;
-use axum::http::{StatusCode, Uri};
 use axum::middleware::Next;
-use axum::response::{Html, IntoResponse, Response};
+use axum::response::{Html, IntoResponse as _, Response};
 use axum::{Form, Router};
 use postrider::admin::{Holder, Via};
 use serde::Deserialize;
 
-use super::base_path::is_dot_segment;
-use super::caller::{actor, holder_of};
+use super::PERSON_PREFIX;
+use super::caller::holder_of;
 use super::error_page::wants_page;
 use super::fleet::Scope;
 use super::handler::{get, post};
 use super::hashing::{self, Purpose};
-use super::{PERSON_PREFIX, Problem, Query, Web, cookie, mount};
+use super::identity::actor;
+use super::return_path::{local_path, with_next};
+use super::{Problem, Query, Web, cookie, mount};
 
 /// How long a session lasts: a working day.
 const LIFETIME: Duration = Duration::from_secs(12 * 3600);
@@ -29,7 +33,7 @@ const LIFETIME: Duration = Duration::from_secs(12 * 3600);
 /// The sign-in page.
 const SIGN_IN: &str = "/sign-in";
 /// The page that checks whether the browser stored the cookie.
-pub(super) const COOKIE_CHECK: &str = "/sign-in/check";
+const COOKIE_CHECK: &str = "/sign-in/check";
 
 pub(super) fn router() -> Router<Web> {
     Router::new()
@@ -64,11 +68,7 @@ async fn sign_in(
 }
 
 /// Opens a session and returns its secret, or `None` if the holder's token was revoked.
-pub(super) async fn open(
-    web: &Web,
-    holder: &Holder,
-    lifetime: Duration,
-) -> Result<Option<String>, Problem> {
+async fn open(web: &Web, holder: &Holder, lifetime: Duration) -> Result<Option<String>, Problem> {
     let session = hashing::secret();
     let hash = web.keys().hash(Purpose::Session, &session);
     let admin = web.admin().on_behalf_of(actor(&holder.name), Via::Panel);
@@ -77,9 +77,9 @@ pub(super) async fn open(
 
 /// The page to open after signing in.
 #[derive(Deserialize)]
-pub(super) struct Destination {
+struct Destination {
     #[serde(default)]
-    pub(super) next: String,
+    next: String,
 }
 
 /// Explains a dropped cookie, which would otherwise just bring the form back.
@@ -119,29 +119,15 @@ async fn sign_out(State(web): State<Web>, parts: Parts) -> Result<Response, Prob
     Ok(with_cookies((refresh, page).into_response(), &cookies))
 }
 
-pub(super) fn redirect(path: &str, cookies: &[String]) -> Response {
+fn redirect(path: &str, cookies: &[String]) -> Response {
     with_cookies((StatusCode::SEE_OTHER, [(LOCATION, path.as_bytes())]).into_response(), cookies)
 }
 
-pub(super) fn with_cookies(mut response: Response, cookies: &[String]) -> Response {
+fn with_cookies(mut response: Response, cookies: &[String]) -> Response {
     for cookie in cookies.iter().filter_map(|cookie| cookie.parse().ok()) {
         response.headers_mut().append(SET_COOKIE, cookie);
     }
     response
-}
-
-pub(super) fn with_next(path: &str, next: &str) -> String {
-    let next: String = form_urlencoded::byte_serialize(next.as_bytes()).collect();
-    format!("{path}?next={next}")
-}
-
-/// Returns `path` if it is local, and `/` otherwise, to prevent open redirects.
-pub(super) fn local_path(path: &str) -> String {
-    let is_local = path.starts_with('/')
-        && !path.starts_with("//")
-        && !path.contains(['\\', '\r', '\n', '\t'])
-        && path.parse::<Uri>().is_ok_and(|uri| !uri.path().split('/').any(is_dot_segment));
-    if is_local { path.to_owned() } else { "/".to_owned() }
 }
 
 /// Redirects unauthenticated browsers to the sign-in page.

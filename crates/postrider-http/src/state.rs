@@ -14,9 +14,9 @@ use postrider::{Error, Observer};
 use tokio::sync::watch;
 
 use super::budget::ResponseBudget;
-use super::caller::form_session;
 use super::concern_count::ConcernCount;
 use super::hashing::{Keys, Purpose};
+use super::identity::form_session;
 use super::redaction::{RedactedAdmin, RedactedObserver};
 use super::settings::Settings;
 use super::throttle::Throttle;

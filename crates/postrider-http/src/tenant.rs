@@ -10,7 +10,7 @@ use postrider::ErrorKind;
 use postrider::admin::Sources;
 use serde::Deserialize;
 
-use crate::input::{Operation, check_tenant};
+use crate::operation::Operation;
 use crate::{Problem, RedactedAdmin};
 
 /// The name of the parameter.
@@ -82,6 +82,13 @@ impl Rule {
             (_, ["backpressure", "{scope}", "{name}"]) => Self::Owner(Object::Limit),
             _ => Self::Refused,
         }
+    }
+}
+
+impl Operation {
+    /// Returns how the operation obeys the parameter.
+    pub(crate) fn tenant_rule(&self) -> Rule {
+        Rule::of(self.method, self.path)
     }
 }
 
@@ -207,4 +214,12 @@ impl Object {
 
 fn invalid(problem: &str) -> Problem {
     Problem::invalid(TENANT, format!("{TENANT}: {problem}"))
+}
+
+/// Rejects an invalid tenant name.
+pub(crate) fn check_tenant(tenant: &str) -> Result<(), Problem> {
+    if tenant.len() <= 255 && !tenant.contains('\0') {
+        return Ok(());
+    }
+    Err(Problem::invalid("tenant", "tenant: is longer than 255 bytes or contains NUL"))
 }

@@ -1,7 +1,7 @@
 //! A write timeout for clients that stop reading responses.
 //!
 //! The request timeout ends before the response is written, so a client that never reads could
-//! otherwise hold a connection and its buffered response forever. After [`WRITE_TIMEOUT`] without
+//! otherwise keep a connection and its buffered response forever. After [`WRITE_TIMEOUT`] without
 //! progress, writes fail with [`io::ErrorKind::TimedOut`], which closes the connection.
 //!
 //! Invariant: a slow but steady reader is served, because the send buffer is small enough for a

@@ -10,10 +10,9 @@ use postrider_http::{As, Problem, Viewer, Web};
 use serde::Deserialize;
 
 use super::frame::{Frame, Section};
-use super::jobs::non_empty;
-use super::parts::{Table, address, empty_state, field, pager, time};
-use super::query::PageQuery;
-use super::{display, periodic, subscriptions};
+use super::parts::{Table, address, empty_state, field, pager, subscription_path, time};
+use super::query::{PageQuery, non_empty};
+use super::{display, periodic};
 
 /// A longer target, in characters, is collapsed.
 const TARGET_SHOWN: usize = 120;
@@ -83,7 +82,7 @@ fn target(target: &str, urls: &HashMap<i64, String>) -> Markup {
         Some((noun @ ("job" | "event" | "group"), id)) if id.parse::<i64>().is_ok() => {
             format!("/{noun}s/{id}")
         }
-        Some(("subscription", name)) if !name.contains(['/', ',']) => subscriptions::path(name),
+        Some(("subscription", name)) if !name.contains(['/', ',']) => subscription_path(name),
         Some(("source", name)) => crate::sources::path(name),
         Some(("queue", name)) => crate::queues::path(name),
         Some(("periodic", name)) => periodic::path(name),

@@ -15,9 +15,9 @@ use serde::Deserialize;
 
 use super::display;
 use super::frame::{Frame, Section};
-use super::jobs::{Params, non_empty};
+use super::job_filter::Params;
 use super::parts::{address, facts};
-use super::query::PageQuery;
+use super::query::{PageQuery, non_empty};
 
 /// How long the count may take.
 const COUNT_TIMEOUT: Duration = Duration::from_secs(2);

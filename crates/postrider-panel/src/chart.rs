@@ -303,7 +303,7 @@ fn draw_bars(points: &[Option<(f64, f64)>], band: f64) -> Markup {
     html! { path .known d=(baseline) {} path .bars d=(bars) {} }
 }
 
-/// Draws a line through each run of known points, and a dot for a point that stands alone.
+/// Draws a line through each stretch of known points, and a dot for a point that stands alone.
 fn draw_line(points: &[Option<(f64, f64)>]) -> Markup {
     let mut stroke = String::new();
     let mut area = String::new();

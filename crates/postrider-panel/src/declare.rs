@@ -14,9 +14,9 @@ use serde::Deserialize;
 
 use super::form::{Entered, SettingsForm};
 use super::frame::{Frame, Section};
-use super::parts::{address, segment};
+use super::parts::{address, segment, subscription_path};
 use super::query::PageQuery;
-use super::{flash, periodic, sources, subscriptions};
+use super::{flash, periodic, sources};
 
 /// The type of object to declare.
 #[derive(Debug, Clone, Copy, Deserialize)]
@@ -104,7 +104,7 @@ async fn save(caller: &As<Operator>, object: Object, form: &SettingsForm) -> Res
     match object {
         Object::Kind => {
             save_kind(admin, &name, values, is_new).await?;
-            Ok(subscriptions::path(&name))
+            Ok(subscription_path(&name))
         }
         Object::Source if is_new => {
             Ok(sources::path(&caller.sources().create(&values, None).await?.name))

@@ -29,7 +29,7 @@ use time::OffsetDateTime;
 use super::frame::{Frame, Section};
 use super::parts::{Table, address, empty_state, field, pager, state, state_as, time};
 use super::query::PageQuery;
-use super::{display, portal};
+use super::{display, portal_frame};
 
 /// The number of endpoints per page.
 const PAGE_SIZE: i64 = 50;
@@ -48,7 +48,7 @@ pub(super) struct EndpointContext {
 /// The layout that wraps a page.
 enum Layout {
     Panel(Frame),
-    Portal(portal::Frame),
+    Portal(portal_frame::Frame),
 }
 
 /// A user of the endpoint pages: a panel user or a tenant in the portal.
@@ -77,7 +77,7 @@ impl EndpointContext {
     pub(super) fn in_portal(
         endpoints: RedactedEndpoints,
         base: String,
-        frame: portal::Frame,
+        frame: portal_frame::Frame,
     ) -> Self {
         Self { endpoints, base, layout: Layout::Portal(frame), name: String::new() }
     }

@@ -10,10 +10,10 @@ use postrider::{Glob, Invalid};
 use postrider_http::{As, Problem, Viewer, split_id};
 use serde::Deserialize;
 
-use super::display;
 use super::frame::{Frame, Section};
 use super::parts::{Table, address, empty_state, field, pager, scan_note, state, state_tab, time};
-use super::query::PageQuery;
+use super::query::{PageQuery, non_empty};
+use super::{display, query};
 
 /// The scope of a search by error.
 const ERRORS_SEARCHED: &str = "The search covers the newest 50,000 failed attempts and discarded \
@@ -41,10 +41,6 @@ pub(super) struct Params {
     before: Option<i64>,
 }
 
-fn non_empty(text: &str) -> Option<String> {
-    Some(text.trim()).filter(|text| !text.is_empty()).map(str::to_owned)
-}
-
 impl Params {
     fn filter(&self) -> Result<EventFilter, Invalid> {
         Ok(EventFilter {
@@ -52,7 +48,7 @@ impl Params {
             tenant: non_empty(&self.tenant),
             subject: non_empty(&self.subject),
             state: non_empty(&self.state).map(|word| word.parse()).transpose()?,
-            since: super::jobs::time_filter("since", &self.since)?,
+            since: query::time_filter("since", &self.since)?,
             before: self.before,
             look_max: Some(super::SCAN_MAX),
             ..EventFilter::default()

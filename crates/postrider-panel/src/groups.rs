@@ -12,11 +12,10 @@ use postrider_http::{As, Path, Problem, Viewer};
 use serde::Deserialize;
 
 use super::frame::{Frame, Section};
-use super::jobs::non_empty;
 use super::parts::{
     Table, address, empty_state, facts, field, pager, state, state_tab, time, time_or_none,
 };
-use super::query::PageQuery;
+use super::query::{PageQuery, non_empty};
 use super::{FlashQuery, display};
 
 /// The list's query parameters.

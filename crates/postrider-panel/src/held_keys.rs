@@ -12,9 +12,9 @@ use postrider_http::{As, Operator, Problem, Viewer};
 use serde::Deserialize;
 
 use super::frame::{Frame, Section};
-use super::parts::{ButtonStyle, Table, button, empty_state, state, time};
+use super::parts::{ButtonStyle, Table, button, empty_state, state, subscription_path, time};
 use super::query::PageQuery;
-use super::{FlashQuery, display, flash, subscriptions};
+use super::{FlashQuery, display, flash};
 
 /// The number of keys shown, longest held first. Each has a form per action, and the page must stay
 /// below 60 kB.
@@ -54,7 +54,7 @@ fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>) -> Markup 
         table.row([
             html! { (name(key, urls))
             span .sub {
-            a href=(subscriptions::path(&key.subscription)) { (key.subscription) }
+            a href=(subscription_path(&key.subscription)) { (key.subscription) }
             @if !key.tenant.is_empty() && !key.key.is_empty() { ", tenant " (key.tenant) } } },
             state(key.held.as_str()),
             html! { span {

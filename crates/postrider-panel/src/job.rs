@@ -18,9 +18,11 @@ use postrider_http::{As, Operator, Path, Problem, ShownJob, Viewer};
 use super::event::{json, payload};
 use super::frame::{Frame, Section};
 use super::jobs::{badge, preview, when};
-use super::parts::{ButtonStyle, Table, address, button, facts, state, state_as, time_or_none};
+use super::parts::{
+    ButtonStyle, Table, address, button, facts, state, state_as, subscription_path, time_or_none,
+};
 use super::query::PageQuery;
-use super::{FlashQuery, display, flash, subscriptions};
+use super::{FlashQuery, display, flash};
 
 /// The number of recent attempts shown.
 const ATTEMPTS_SHOWN: usize = 50;
@@ -222,7 +224,7 @@ fn about(frame: &Frame, shown: &ShownJob, waiting: Option<&Waiting>, url: Option
         (
             "Subscription",
             html! {
-            a href=(subscriptions::path(&of.subscription)) { (of.subscription) } (deleted) },
+            a href=(subscription_path(&of.subscription)) { (of.subscription) } (deleted) },
         ),
         (
             "Event",

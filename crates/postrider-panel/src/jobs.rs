@@ -11,142 +11,20 @@ use std::collections::HashMap;
 
 use axum::response::Html;
 use maud::{Markup, html};
+use postrider::EndReason;
 use postrider::admin::{
-    ErrorGroups, JobFilter, JobSearch, JobSummary, JobView, ListedState, Page, StateCount,
-    WaitReason, Waiting,
+    ErrorGroups, JobFilter, JobSummary, JobView, Page, StateCount, WaitReason, Waiting,
 };
-use postrider::fields::parse_time;
-use postrider::{EndReason, Invalid};
 use postrider_http::{As, Problem, Viewer};
-use serde::Deserialize;
 use time::OffsetDateTime;
 
 use super::frame::{Frame, Section};
+use super::job_filter::Params;
 use super::parts::{
-    Table, address, counted_tab, empty_state, field, pager, scan_note, state, state_as, time,
+    Table, counted_tab, empty_state, field, pager, scan_note, state, state_as, time,
 };
 use super::query::PageQuery;
 use super::{bulk, display};
-
-/// The maximum number of jobs scanned for a subject or arguments.
-const PAYLOAD_SCAN_MAX: i64 = 10_000;
-
-/// The page's query parameters.
-#[derive(Debug, Default, Clone, Deserialize)]
-pub(super) struct Params {
-    #[serde(default)]
-    pub(super) state: String,
-    #[serde(default)]
-    pub(super) subscription: String,
-    #[serde(default)]
-    pub(super) queue: String,
-    #[serde(default)]
-    pub(super) tenant: String,
-    #[serde(default)]
-    subject: String,
-    #[serde(default)]
-    arguments: String,
-    #[serde(default)]
-    pub(super) error: String,
-    #[serde(default)]
-    pub(super) reason: String,
-    #[serde(default)]
-    since: String,
-    #[serde(default)]
-    until: String,
-    #[serde(default)]
-    pub(super) no_children: bool,
-    pub(super) before: Option<i64>,
-    did: Option<String>,
-}
-
-/// Returns the trimmed text, or `None` if it is empty.
-pub(super) fn non_empty(text: &str) -> Option<String> {
-    Some(text.trim()).filter(|text| !text.is_empty()).map(str::to_owned)
-}
-
-/// Parses a filter that is empty, a timestamp, or an age such as `12h`.
-pub(super) fn time_filter(
-    name: &'static str,
-    text: &str,
-) -> Result<Option<OffsetDateTime>, Invalid> {
-    let parsed = non_empty(text).map(|text| parse_time(&text)).transpose();
-    parsed.map_err(|problem| Invalid::new(name, problem))
-}
-
-impl Params {
-    /// Parses the state filter.
-    pub(super) fn listed(&self) -> Result<ListedState, Invalid> {
-        non_empty(&self.state).map_or(Ok(ListedState::default()), |word| word.parse())
-    }
-
-    fn filter(&self) -> Result<JobFilter, Invalid> {
-        Ok(JobFilter {
-            state: self.listed()?.state,
-            subscription: non_empty(&self.subscription),
-            queue: non_empty(&self.queue),
-            tenant: non_empty(&self.tenant),
-            before: self.before,
-            look_max: Some(self.scan_max()),
-            ..JobFilter::default()
-        })
-    }
-
-    fn search(&self) -> Result<JobSearch, Invalid> {
-        Ok(JobSearch::default()
-            .subject(non_empty(&self.subject))
-            .arguments(non_empty(&self.arguments))
-            .error(non_empty(&self.error))
-            .reason(non_empty(&self.reason).map(|name| name.parse()).transpose()?)
-            .waiting(self.listed()?.only_waiting)
-            .no_children(self.no_children)
-            .since(time_filter("since", &self.since)?)
-            .until(time_filter("until", &self.until)?))
-    }
-
-    /// Returns whether the list is limited to a range of time.
-    pub(super) fn has_times(&self) -> bool {
-        non_empty(&self.since).or(non_empty(&self.until)).is_some()
-    }
-
-    /// Returns whether the search reads the event or the arguments of each job.
-    pub(super) fn reads_payloads(&self) -> bool {
-        non_empty(&self.subject).or(non_empty(&self.arguments)).is_some()
-    }
-
-    fn scan_max(&self) -> i64 {
-        if self.reads_payloads() { PAYLOAD_SCAN_MAX } else { super::SCAN_MAX }
-    }
-
-    /// Builds the URL for another state and page, keeping the other filters.
-    pub(super) fn address(&self, state: &str, before: &str) -> String {
-        self.address_at("/jobs", state, before)
-    }
-
-    /// Builds a URL for `path` with the current filters and page.
-    fn same_page_at(&self, path: &str) -> String {
-        let before = self.before.map(|id| id.to_string()).unwrap_or_default();
-        self.address_at(path, &self.state, &before)
-    }
-
-    fn address_at(&self, path: &str, state: &str, before: &str) -> String {
-        let query = [
-            ("state", state),
-            ("subscription", &self.subscription),
-            ("queue", &self.queue),
-            ("tenant", &self.tenant),
-            ("subject", &self.subject),
-            ("arguments", &self.arguments),
-            ("error", &self.error),
-            ("reason", &self.reason),
-            ("since", &self.since),
-            ("until", &self.until),
-            ("no_children", if self.no_children { "true" } else { "" }),
-            ("before", before),
-        ];
-        address(path, &query)
-    }
-}
 
 /// The data that the page displays.
 pub(super) struct PageData {

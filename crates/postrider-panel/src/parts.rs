@@ -17,7 +17,7 @@ pub(super) struct Table {
 }
 
 impl Table {
-    /// Creates a table. The first column is the row header, and an unnamed column holds buttons.
+    /// Creates a table. The first column is the row header, and an unnamed column has buttons.
     pub(super) fn new(head: &'static [&'static str]) -> Self {
         Self { head, rows: Vec::new(), class: None }
     }
@@ -284,6 +284,11 @@ pub(super) fn field(name: &str, label: &str, value: &str, example: &str) -> Mark
     html! {
         label { (label) input name=(name) value=(value) placeholder=(example) autocomplete="off"; }
     }
+}
+
+/// Returns the path of a subscription's page.
+pub(super) fn subscription_path(name: &str) -> String {
+    format!("/subscriptions/{}", segment(name))
 }
 
 #[cfg(test)]

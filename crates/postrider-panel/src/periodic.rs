@@ -9,11 +9,11 @@ use postrider_http::{As, Operator, Path, Problem, RedactedAdmin, Viewer};
 
 use super::frame::{Frame, Section};
 use super::parts::{
-    ButtonStyle, Table, address, button, empty_state, facts, segment, state, state_tab, time,
-    time_or_none,
+    ButtonStyle, Table, address, button, empty_state, facts, segment, state, state_tab,
+    subscription_path, time, time_or_none,
 };
 use super::query::PageQuery;
-use super::{FlashQuery, display, flash, form, subscriptions};
+use super::{FlashQuery, display, flash, form};
 
 pub(super) async fn page(
     caller: As<Viewer>,
@@ -93,7 +93,7 @@ fn list(frame: &Frame, all: &[PeriodicInfo]) -> Markup {
     for info in all {
         table.row([
             html! { a href=(path(&info.name)) { (info.name) } span .sub {
-            a href=(subscriptions::path(&info.kind)) { (info.kind) }
+            a href=(subscription_path(&info.kind)) { (info.kind) }
             @if !info.kind_is_known { " (not declared, so runs are skipped)" } } },
             html! { span { code { (info.cron) } span .sub { (info.time_zone) } } },
             html! { @if info.paused_at.is_some() { (state("paused")) }

@@ -5,8 +5,11 @@
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
+use postrider::Invalid;
+use postrider::fields::parse_time;
 use postrider_http::{Problem, Query, Web};
 use serde::de::{self, DeserializeOwned, Visitor};
+use time::OffsetDateTime;
 
 use super::display;
 
@@ -86,6 +89,20 @@ impl<'de> de::Deserializer<'de> for FieldNames<'_> {
         bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit
         unit_struct newtype_struct seq tuple tuple_struct map enum identifier ignored_any
     }
+}
+
+/// Returns the trimmed text, or `None` if it is empty.
+pub(super) fn non_empty(text: &str) -> Option<String> {
+    Some(text.trim()).filter(|text| !text.is_empty()).map(str::to_owned)
+}
+
+/// Parses a filter that is empty, a timestamp, or an age such as `12h`.
+pub(super) fn time_filter(
+    name: &'static str,
+    text: &str,
+) -> Result<Option<OffsetDateTime>, Invalid> {
+    let parsed = non_empty(text).map(|text| parse_time(&text)).transpose();
+    parsed.map_err(|problem| Invalid::new(name, problem))
 }
 
 #[cfg(test)]

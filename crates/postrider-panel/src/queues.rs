@@ -16,9 +16,10 @@ use super::attention::LATE_MS;
 use super::frame::{Frame, Section};
 use super::parts::{
     ButtonStyle, Table, address, button, empty_state, name_links, offset_pager, segment, state,
+    subscription_path,
 };
 use super::query::PageQuery;
-use super::{display, flash, subscriptions};
+use super::{display, flash};
 
 const PAGE_SIZE: usize = 30;
 
@@ -82,7 +83,7 @@ fn list(frame: &Frame, all: &[QueueStatus], params: &Params) -> Markup {
         };
         let workers = address("/workers", &[("state", "alive"), ("queue", name)]);
         table.row([
-            html! { (name) (name_links(&status.subscription_names, subscriptions::path)) },
+            html! { (name) (name_links(&status.subscription_names, subscription_path)) },
             state(shown),
             html! { a href=(address("/jobs", &[("state", "pending"), ("queue", name)])) {
             (display::count(status.due)) } },

@@ -10,8 +10,8 @@ use postrider::admin::{Replay, ReplayAction, ReplayChanged, ReplayFilter, Replay
 use postrider_http::{As, Operator, Path, Problem, RedactedAdmin};
 
 use super::frame::Frame;
-use super::parts::{ButtonStyle, Table, button, prose, state, time};
-use super::{display, flash, subscriptions};
+use super::parts::{ButtonStyle, Table, button, prose, state, subscription_path, time};
+use super::{display, flash};
 
 /// Renders the latest replays of one subscription, or the unfinished replays of all.
 pub(super) async fn section(
@@ -31,7 +31,7 @@ pub(super) async fn section(
         let name = &replay.subscription;
         table.row([
             html! { "Replay " (replay.id) span .sub { (time(replay.created_at, frame.now)) } },
-            html! { @if subscription.is_none() { a href=(subscriptions::path(name)) { (name) } } },
+            html! { @if subscription.is_none() { a href=(subscription_path(name)) { (name) } } },
             state(replay.state.as_str()),
             progress(replay),
             selection(replay),
@@ -119,5 +119,5 @@ fn redirect(changed: ReplayChanged, done: &'static str) -> Response {
         ReplayChanged::Done(replay) => (replay, done),
         ReplayChanged::AlreadyFinished(replay) => (replay, "replay-finished"),
     };
-    flash::redirect(&subscriptions::path(&replay.subscription), code)
+    flash::redirect(&subscription_path(&replay.subscription), code)
 }

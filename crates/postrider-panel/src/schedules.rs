@@ -8,10 +8,11 @@ use postrider_http::{As, Operator, Path, Problem, Viewer};
 use serde::Deserialize;
 
 use super::frame::{Frame, Section};
-use super::jobs::non_empty;
-use super::parts::{ButtonStyle, Table, address, button, empty_state, field, pager, time};
-use super::query::PageQuery;
-use super::{display, flash, periodic, subscriptions};
+use super::parts::{
+    ButtonStyle, Table, address, button, empty_state, field, pager, subscription_path, time,
+};
+use super::query::{PageQuery, non_empty};
+use super::{display, flash, periodic};
 
 /// The list's query parameters.
 #[derive(Debug, Default, Deserialize)]
@@ -87,7 +88,7 @@ fn list(frame: &Frame, params: &Params, found: &Page<ScheduleInfo>) -> Markup {
         let delete = format!("/schedules/{}/delete", schedule.id);
         table.row([
             html! { (display::truncate(&schedule.key, 120)) span .sub {
-            a href=(subscriptions::path(&schedule.kind)) { (schedule.kind) } } },
+            a href=(subscription_path(&schedule.kind)) { (schedule.kind) } } },
             html! { (schedule.tenant) },
             html! { span { code { (schedule.cron) } span .sub { (schedule.time_zone) } } },
             next(frame, schedule),

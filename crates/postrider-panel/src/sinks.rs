@@ -11,10 +11,11 @@ use postrider::fields::{FieldKind, SUBSCRIPTION};
 use postrider::{Error, Setting, SettingKind, SinkKind};
 use postrider_http::{As, Operator, Path, Problem};
 
+use super::flash;
 use super::form::{Entered, SettingsForm};
 use super::frame::{Frame, Section};
+use super::parts::subscription_path;
 use super::replays::start::SINCE_HELP;
-use super::{flash, subscriptions};
 
 /// The sink to subscribe.
 struct Sink<'a> {
@@ -40,7 +41,7 @@ pub(super) async fn create(
     let form = form(entered);
     let code = if start(&form).is_some() { "backfilling" } else { "subscribed" };
     match subscribe(&caller, &sink, &form).await {
-        Ok(info) => Ok(flash::redirect(&subscriptions::path(&info.declared.name), code)),
+        Ok(info) => Ok(flash::redirect(&subscription_path(&info.declared.name), code)),
         Err(error) => {
             let frame = Frame::of(&caller).await?;
             form.reject(error, |form| view(&frame, &sink, form))

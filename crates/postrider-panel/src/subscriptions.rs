@@ -19,15 +19,10 @@ use serde::Deserialize;
 use super::chart::{Span, Style};
 use super::frame::{Frame, Section};
 use super::parts::{
-    ButtonStyle, Table, address, button, empty_state, facts, segment, state, time_or_none,
+    ButtonStyle, Table, address, button, empty_state, facts, state, subscription_path, time_or_none,
 };
 use super::query::PageQuery;
 use super::{FlashQuery, attention, display, flash, form, replays};
-
-/// Returns the path of a subscription's page.
-pub(super) fn path(name: &str) -> String {
-    format!("/subscriptions/{}", segment(name))
-}
 
 pub(super) async fn page(
     caller: As<Viewer>,
@@ -116,7 +111,7 @@ fn list(
         let declared = &info.declared;
         let globs: Vec<&str> = declared.globs.iter().map(Glob::as_str).collect();
         table.row([
-            html! { a href=(path(&declared.name)) { (declared.name) }
+            html! { a href=(subscription_path(&declared.name)) { (declared.name) }
             @if declared.sink.as_str() != "handler" { span .sub { (declared.sink.as_str()) } } },
             html! { @if !globs.is_empty() { span {
             code { (display::truncate(&globs.join(" "), 80)) }
@@ -236,7 +231,7 @@ async fn figures(
             (tiles(info, &counts, &history::completed(span, &rates)))
             @if let Some(owner) = owner { p .soft { "Sent by " (owner) } }
         }
-        (history::view(&path(name), span, &rates))
+        (history::view(&subscription_path(name), span, &rates))
         (errors)
     })
 }
@@ -265,7 +260,7 @@ fn detail(
                     && info.declared.sink != SinkKind::Webhook {
                     a .button href=(replays::start::path(name)) { "Replay…" }
                 }
-                (button(&frame.csrf, &format!("{}/{word}", path(name)), text,
+                (button(&frame.csrf, &format!("{}/{word}", subscription_path(name)), text,
                     ButtonStyle::Plain, ""))
             } }
         }
@@ -324,7 +319,7 @@ pub(super) async fn pause(
     Path(name): Path<String>,
 ) -> Result<Response, Problem> {
     caller.redacted().pause_subscription(&name).await?;
-    Ok(flash::redirect(&path(&name), "paused"))
+    Ok(flash::redirect(&subscription_path(&name), "paused"))
 }
 
 pub(super) async fn resume(
@@ -332,5 +327,5 @@ pub(super) async fn resume(
     Path(name): Path<String>,
 ) -> Result<Response, Problem> {
     caller.redacted().resume_subscription(&name).await?;
-    Ok(flash::redirect(&path(&name), "resumed"))
+    Ok(flash::redirect(&subscription_path(&name), "resumed"))
 }

@@ -8,9 +8,8 @@ use serde::Deserialize;
 
 use super::display;
 use super::frame::{Frame, Section};
-use super::jobs::non_empty;
 use super::parts::{Table, address, empty_state, field, pager, prose, state};
-use super::query::PageQuery;
+use super::query::{PageQuery, non_empty};
 
 const HELP: &str = "Enter the whole subject of an event or wait, or the key of a job.";
 

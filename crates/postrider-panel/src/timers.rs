@@ -1,4 +1,4 @@
-//! The timers: jobs that follow a column of a table.
+//! The timers: jobs that track a column of a table.
 
 use axum::response::Html;
 use maud::{Markup, html};
@@ -6,9 +6,9 @@ use postrider::admin::TimerReport;
 use postrider_http::{As, Problem, Viewer};
 
 use super::frame::{Frame, Section};
-use super::parts::{Table, address, empty_state, state, state_as};
+use super::parts::{Table, address, empty_state, state, state_as, subscription_path};
 use super::query::PageQuery;
-use super::{FlashQuery, display, periodic, subscriptions};
+use super::{FlashQuery, display, periodic};
 
 pub(super) async fn page(
     caller: As<Viewer>,
@@ -39,7 +39,7 @@ fn list(timers: &[TimerReport]) -> Markup {
         let timer = &report.declared;
         let jobs = address("/jobs", &[("subscription", &timer.kind)]);
         table.row([
-            html! { a href=(subscriptions::path(&timer.kind)) { (timer.kind) } },
+            html! { a href=(subscription_path(&timer.kind)) { (timer.kind) } },
             html! { code { (timer.table) } },
             html! { (timer.when()) },
             health(report),

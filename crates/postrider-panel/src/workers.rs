@@ -8,10 +8,11 @@ use serde::Deserialize;
 
 use super::frame::{Frame, Section};
 use super::parts::{
-    address, empty_state, facts, field, name_links, offset_pager, state, state_tab, time,
+    address, empty_state, facts, field, name_links, offset_pager, state, state_tab,
+    subscription_path, time,
 };
 use super::query::PageQuery;
-use super::{display, queues, subscriptions};
+use super::{display, queues};
 
 const PAGE_SIZE: usize = 24;
 /// The number of a worker's jobs that are shown without a click.
@@ -142,8 +143,8 @@ fn card(frame: &Frame, worker: &WorkerInfo) -> Markup {
             @if work.queues.is_empty() { p .soft { "No subscriptions or job kinds" } }
             @else { (facts([
                 ("Queues", name_links(&work.queues, queues::path)),
-                ("Subscriptions", name_links(&work.subscriptions, subscriptions::path)),
-                ("Job kinds", name_links(&work.kinds, subscriptions::path)),
+                ("Subscriptions", name_links(&work.subscriptions, subscription_path)),
+                ("Job kinds", name_links(&work.kinds, subscription_path)),
             ])) }
             div { (jobs(frame, worker)) }
         }

@@ -10,10 +10,8 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 
 use crate::fleet::Scope;
+use crate::operation::DOCUMENT;
 use crate::{BasePath, mount};
-
-/// The OpenAPI document, as JSON.
-pub(crate) const DOCUMENT: &str = include_str!("../../openapi.json");
 
 /// Responds with the document.
 pub(super) async fn serve(request: Extensions) -> impl IntoResponse {

@@ -21,6 +21,7 @@ use time::OffsetDateTime;
 use super::resource::{Resource, resource};
 use super::trace::RequestTrace;
 use super::wait;
+use crate::limits::SCAN_MAX;
 use crate::{As, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web, in_utc};
 
 pub(super) fn resource() -> Resource {
@@ -323,7 +324,7 @@ async fn list(
         since: params.since.map(|at| in_utc("since", at)).transpose()?,
         before: params.before,
         limit: params.limit.unwrap_or(50),
-        look_max: Some(super::SCAN_MAX),
+        look_max: Some(SCAN_MAX),
     };
 
     let search = EventSearch::default().key(params.key).error(params.error);

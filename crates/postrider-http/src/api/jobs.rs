@@ -17,6 +17,7 @@ use time::OffsetDateTime;
 use super::resource::{Resource, resource};
 use super::trace::RequestTrace;
 use super::wait;
+use crate::limits::SCAN_MAX;
 use crate::{
     As, Body, IdempotentBody, Operator, Path, Problem, Producer, Query, RedactedAdmin, ShownJob,
     Viewer, Web, in_utc,
@@ -198,7 +199,7 @@ impl ListParams {
             tenant: self.tenant,
             before: self.before,
             limit: self.limit.unwrap_or(50),
-            look_max: Some(super::SCAN_MAX),
+            look_max: Some(SCAN_MAX),
         };
         let search = JobSearch::default()
             .subject(self.subject)

@@ -63,7 +63,7 @@ fn describe(page: &mut Page, operation: &Value, role: &str) {
 
 #[test]
 fn the_page_has_every_operation_and_schema() {
-    let document: Value = serde_json::from_str(super::DOCUMENT).unwrap();
+    let document: Value = serde_json::from_str(crate::operation::DOCUMENT).unwrap();
     let handlers = sources("crates/postrider-http/src/api");
 
     let mut by_tag = BTreeMap::<&str, Vec<_>>::new();

@@ -27,8 +27,8 @@ macro_rules! resource {
 
         $crate::api::resource::Resource {
             routes: vec![$({
-                static OPERATION: $crate::input::Operation =
-                    $crate::input::Operation::new(stringify!($method), $path);
+                static OPERATION: $crate::operation::Operation =
+                    $crate::operation::Operation::new(stringify!($method), $path);
                 let method = axum::routing::MethodFilter::$method;
                 ($path, $crate::handler::on(method, Some(&OPERATION), $handler))
             },)+],

@@ -6,8 +6,9 @@ use postrider::Fleet;
 use postrider::admin::WebhookSource;
 use tokio::time::Instant;
 
-use super::{As, RequiredRole, actor};
+use super::{As, RequiredRole};
 use crate::fleet::Scope;
+use crate::identity::actor;
 use crate::{PortalLink, Problem, RedactedAdmin, check_tenant, idempotency, mount};
 
 impl<R: RequiredRole> As<R> {

@@ -3,8 +3,9 @@
 use postrider::Fleet;
 use postrider::admin::{PAGE_MAX, Role};
 
-use super::{As, LOCAL, Viewer, main_admin};
+use super::{As, Viewer, main_admin};
 use crate::fleet::no_fleet;
+use crate::identity::LOCAL;
 use crate::search::TextSearch;
 use crate::{FleetMatches, FleetSearch, Matches, PERSON_PREFIX, Problem, split_id};
 
@@ -54,7 +55,7 @@ impl As<Viewer> {
     pub async fn search_everywhere(&self, text: &str) -> Result<FleetMatches, Problem> {
         let fleet = self.web.fleet().ok_or_else(no_fleet)?;
         let main = main_admin(&self.web, self.role).without_text();
-        fleet.search_text(&main, self.text_search(text).await?).await
+        self.text_search(text).await?.run_everywhere(fleet, &main).await
     }
 
     async fn text_search(&self, text: &str) -> Result<TextSearch, Problem> {

@@ -1,6 +1,6 @@
 //! Searches all databases of a fleet: for events and jobs, and for a tenant's endpoints.
 //!
-//! Invariants: a search only reads; it names every database that did not answer; a match holds
+//! Invariants: a search only reads; it names every database that did not answer; a match has
 //! neither payload nor error, so there is nothing to redact.
 
 use std::cmp::Reverse;
@@ -12,14 +12,13 @@ use postrider::admin::{EventFilter, EventRef, EventSearch, JobFilter, JobSearch}
 use postrider::webhook::Webhooks;
 use postrider_http_client::{Client, Guard};
 use serde::{Deserialize, Serialize};
-use time::OffsetDateTime;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::overview::{given, limit};
 use super::{Databases, Scope, lock, split_id, unavailable};
-use crate::api::SCAN_MAX;
-use crate::search::{TextSearch, by_id, of_event, of_job};
+use crate::found::{FleetMatch, by_id, of_event, of_job};
+use crate::limits::SCAN_MAX;
 use crate::{Problem, RedactedAdmin, check_tenant};
 
 const TIME_MAX: Duration = Duration::from_secs(20);
@@ -47,30 +46,6 @@ pub struct FleetSearch {
     /// The maximum number of items.
     #[cfg_attr(feature = "schemas", param(minimum = 1, maximum = 1000, default = 50))]
     pub limit: Option<i64>,
-}
-
-/// An event or a job in a database of a fleet.
-#[derive(Debug, Serialize)]
-#[cfg_attr(feature = "schemas", derive(utoipa::ToSchema))]
-#[non_exhaustive]
-pub struct FleetMatch {
-    /// Its database.
-    pub database: String,
-    /// `event` or `job`.
-    pub object: &'static str,
-    /// Its database with its seq or id, as in `acme:42`. Paths accept this as an id.
-    pub id: String,
-    /// The event's type, or the job's subscription or kind.
-    pub name: String,
-    /// The subject of the event, if there is one.
-    pub subject: Option<String>,
-    /// Its tenant.
-    pub tenant: String,
-    /// Its state.
-    pub state: &'static str,
-    /// When it was recorded or created.
-    #[serde(with = "time::serde::rfc3339")]
-    pub at: OffsetDateTime,
 }
 
 /// A database that could not be searched.
@@ -122,18 +97,13 @@ impl Databases {
         self.merge(answers, limit).await
     }
 
-    pub(crate) async fn search_text(
+    /// Runs `search` in all databases, and returns the newest matches.
+    pub(crate) async fn search_all<F: Future<Output = Answer> + Send>(
         &self,
         main: &RedactedAdmin,
-        search: TextSearch,
+        search: impl FnOnce(String, RedactedAdmin) -> F + Clone + Send + 'static,
     ) -> Result<FleetMatches, Problem> {
-        let search = Arc::new(search);
-        let answers = self.ask(main, self.names(), move |name, admin| async move {
-            let mut found = search.run(&name, &admin).await?;
-            found.items.append(&mut found.by_id);
-            Ok((found.items, found.has_older_events || found.has_older_jobs))
-        });
-        self.merge(answers, limit(None)?).await
+        self.merge(self.ask(main, self.names(), search), limit(None)?).await
     }
 
     /// Returns whether the fleet has a database of this name.

@@ -2,7 +2,7 @@
 //!
 //! A request needs a turn, and turns are granted in order. Only the [`SERVER_TURNS`] databases with
 //! the latest turns keep their pools open. One database cannot have all turns, so one that hangs
-//! does not hold up the others.
+//! does not delay the others.
 
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;

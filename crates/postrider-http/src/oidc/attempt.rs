@@ -12,23 +12,23 @@ use sha2::{Digest as _, Sha256};
 
 use crate::Keys;
 use crate::hashing::{self, hex};
-use crate::session::local_path;
+use crate::return_path::local_path;
 
 /// How long a person has to sign in at the provider.
-pub(super) const LIFETIME: Duration = Duration::from_secs(600);
+pub(crate) const LIFETIME: Duration = Duration::from_secs(600);
 /// How many attempts a browser keeps, for several tabs.
 const KEPT_MAX: usize = 3;
-/// The longest page address that is remembered, in bytes. A cookie holds 4096.
+/// The longest page address that is remembered, in bytes. A cookie fits 4096.
 const NEXT_BYTES_MAX: usize = 900;
 const SEPARATOR: &str = "~";
 
 /// An entry of the cookie: `START.SECRET.NEXT`.
 #[derive(Clone, PartialEq, Eq)]
-pub(super) struct Attempt(String);
+pub(crate) struct Attempt(String);
 
 impl Attempt {
     /// Begins a sign-in that ends at the page `next`. `now` is in Unix seconds.
-    pub(super) fn new(next: &str, now: u64) -> Self {
+    pub(crate) fn new(next: &str, now: u64) -> Self {
         // An overlong address loses its query first.
         let path = next.split('?').next().unwrap_or_default();
         let next = [next, path].into_iter().find(|next| next.len() <= NEXT_BYTES_MAX);
@@ -43,7 +43,7 @@ impl Attempt {
     }
 
     /// Returns the page to open afterwards, which is always one of the panel.
-    pub(super) fn next(&self) -> String {
+    pub(crate) fn next(&self) -> String {
         let next = self.0.rsplit('.').next().and_then(|next| URL_SAFE_NO_PAD.decode(next).ok());
         local_path(&String::from_utf8(next.unwrap_or_default()).unwrap_or_default())
     }
@@ -62,23 +62,23 @@ impl Attempt {
 }
 
 /// A browser's attempts, newest first.
-pub(super) struct Attempts(Vec<Attempt>);
+pub(crate) struct Attempts(Vec<Attempt>);
 
 impl Attempts {
     /// Reads the attempts that have not expired.
-    pub(super) fn read(cookie: Option<&str>, now: u64) -> Self {
+    pub(crate) fn read(cookie: Option<&str>, now: u64) -> Self {
         let entries = cookie.unwrap_or_default().split(SEPARATOR).take(KEPT_MAX);
         let attempts = entries.map(|entry| Attempt(entry.to_owned()));
         Self(attempts.filter(|attempt| attempt.is_live(now)).collect())
     }
 
-    pub(super) fn add(&mut self, attempt: Attempt) {
+    pub(crate) fn add(&mut self, attempt: Attempt) {
         self.0.insert(0, attempt);
         self.0.truncate(KEPT_MAX);
     }
 
     /// Removes and returns the attempt with this state.
-    pub(super) fn take(&mut self, keys: &Keys, state: &str) -> Option<Attempt> {
+    pub(crate) fn take(&mut self, keys: &Keys, state: &str) -> Option<Attempt> {
         // Comparing hashes keeps the time from revealing the expected state.
         let wanted = Sha256::digest(state);
         let at = self.0.iter().position(|attempt| Sha256::digest(attempt.state(keys)) == wanted)?;
@@ -86,7 +86,7 @@ impl Attempts {
     }
 
     /// Returns the value of the cookie.
-    pub(super) fn cookie(&self) -> String {
+    pub(crate) fn cookie(&self) -> String {
         self.0.iter().map(|attempt| attempt.0.as_str()).collect::<Vec<_>>().join(SEPARATOR)
     }
 }

@@ -16,13 +16,13 @@ const NAME_BYTES_MAX: usize = 110;
 const EMAIL: &str = "email";
 
 /// The claims of a validated ID token, and of the userinfo response if one was needed.
-pub(super) struct Claims {
+pub(crate) struct Claims {
     pub(super) id_token: Value,
     pub(super) userinfo: Value,
 }
 
 impl Claims {
-    pub(super) fn subject(&self) -> &str {
+    pub(crate) fn subject(&self) -> &str {
         self.id_token["sub"].as_str().unwrap_or_default()
     }
 
@@ -63,13 +63,13 @@ impl Claims {
     }
 
     /// Returns the name for the audit log. It does not identify the person: the subject does.
-    pub(super) fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         let name = self.readable_name().unwrap_or(self.subject()).trim();
         name[..name.floor_char_boundary(NAME_BYTES_MAX)].replace(char::is_control, "?")
     }
 
     /// Returns the highest role of the person's groups, or the reason why there is none.
-    pub(super) fn role(&self, settings: &OidcSettings) -> Result<Role, String> {
+    pub(crate) fn role(&self, settings: &OidcSettings) -> Result<Role, String> {
         let mut required = settings.required_claims.iter();
         if let Some(claim) = required.find(|claim| !self.has(&claim.name, &claim.value)) {
             return Err(format!("the account's `{}` claim is not the required one", claim.name));
@@ -84,7 +84,7 @@ impl Claims {
     }
 
     /// Returns the values of the groups claims, so that an operator can compare them.
-    pub(super) fn groups_for_log(&self, settings: &OidcSettings) -> String {
+    pub(crate) fn groups_for_log(&self, settings: &OidcSettings) -> String {
         let values = settings.groups_claims.iter().filter_map(|name| self.get(name));
         quote(&values.map(Value::to_string).collect::<Vec<_>>().join(" "))
     }

@@ -14,7 +14,7 @@ const QUOTE_BYTES_MAX: usize = 300;
 
 /// A failed sign-in.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Failure {
+pub(crate) enum Failure {
     /// This browser began no such sign-in, or too long ago.
     Unknown,
     /// The provider does not respond. The text is for the operator.

@@ -1,27 +1,22 @@
 //! The authorization code flow with PKCE. `oauth2` writes the authorization URL and the token
 //! request.
 
-use std::fmt;
 use std::pin::Pin;
-use std::sync::LazyLock;
-use std::time::Duration;
 
 use oauth2::basic::{
     BasicErrorResponse, BasicRevocationErrorResponse, BasicTokenIntrospectionResponse,
-    BasicTokenType,
 };
 use oauth2::{
-    AccessToken, AsyncHttpClient, AuthType, AuthUrl, AuthorizationCode, ClientId, ClientSecret,
-    CsrfToken, EndpointNotSet, EndpointSet, HttpRequest, HttpResponse, PkceCodeChallenge,
-    PkceCodeVerifier, RedirectUrl, RefreshToken, RequestTokenError, Scope, StandardRevocableToken,
-    TokenResponse, TokenUrl,
+    AsyncHttpClient, AuthType, AuthUrl, AuthorizationCode, ClientId, ClientSecret, CsrfToken,
+    EndpointNotSet, EndpointSet, HttpRequest, HttpResponse, PkceCodeChallenge, PkceCodeVerifier,
+    RedirectUrl, RequestTokenError, Scope, StandardRevocableToken, TokenUrl,
 };
-use serde::{Deserialize, Serialize};
 
 use super::OidcSettings;
 use super::attempt::Attempt;
 use super::failure::{Failure, oauth_error};
 use super::provider::{Metadata, Provider, UNEXPECTED_JSON, is_outage, parse};
+use super::tokens::Tokens;
 use crate::Keys;
 
 /// A client that knows the authorization endpoint and the token endpoint.
@@ -166,44 +161,5 @@ impl<'c> AsyncHttpClient<'c> for TokenEndpoint<'_> {
 
     fn call(&'c self, request: HttpRequest) -> Self::Future {
         Box::pin(self.provider.request_tokens(self.url, request))
-    }
-}
-
-/// The response of the token endpoint. `oauth2`'s own type would refuse a response over fields that
-/// a sign-in does not need, such as a missing `token_type` or an `expires_in` that is a string.
-#[derive(Deserialize, Serialize)]
-pub(super) struct Tokens {
-    pub(super) id_token: Option<String>,
-    pub(super) access_token: Option<AccessToken>,
-}
-
-impl fmt::Debug for Tokens {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.debug_struct("Tokens").finish_non_exhaustive()
-    }
-}
-
-impl TokenResponse for Tokens {
-    type TokenType = BasicTokenType;
-
-    fn access_token(&self) -> &AccessToken {
-        static NONE: LazyLock<AccessToken> = LazyLock::new(|| AccessToken::new(String::new()));
-        self.access_token.as_ref().unwrap_or(&NONE)
-    }
-
-    fn token_type(&self) -> &BasicTokenType {
-        &BasicTokenType::Bearer
-    }
-
-    fn expires_in(&self) -> Option<Duration> {
-        None
-    }
-
-    fn refresh_token(&self) -> Option<&RefreshToken> {
-        None
-    }
-
-    fn scopes(&self) -> Option<&Vec<Scope>> {
-        None
     }
 }

@@ -17,9 +17,9 @@ use tokio::sync::Semaphore;
 use super::cache::Cache;
 use super::claims::Claims;
 use super::failure::{Failure, quote};
-use super::flow::Tokens;
 use super::id_token::{Expected, KeySet};
 use super::settings::is_secure;
+use super::tokens::Tokens;
 use super::{OidcError, OidcSettings};
 
 /// The time for one request. A sign-in makes up to five, within the server's limit of a minute.

@@ -12,7 +12,7 @@ use postrider::admin::Role;
 
 use super::CALLBACK;
 use crate::WebAddress;
-use crate::caller::is_loopback_host;
+use crate::peer::is_loopback_host;
 
 /// The path of the discovery document, below the issuer.
 const DISCOVERY: &str = "/.well-known/openid-configuration";

@@ -36,6 +36,7 @@ use super::jobs::{ShownJob, ShownLog, masked_arguments};
 use super::redact::{forward, forward_plain_text, redacted};
 use super::visibility::{CallerVisibility, Judge};
 use super::{MASK, Redaction};
+// tidy: circle — only `caller` can make the proof of a role that this handle demands.
 use crate::caller::Clearance;
 
 /// An [`Admin`] whose results are redacted for one caller.

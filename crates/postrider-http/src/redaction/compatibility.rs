@@ -25,6 +25,7 @@ use serde_json::value::to_raw_value;
 use super::redact::Redact;
 use super::visibility::CallerVisibility;
 use super::{RedactedAdmin, ShownJob};
+// tidy: circle — these methods need the unredacted handle, which is private to `redaction`.
 use crate::{
     As, Databases, DeclaredSchedule, FleetFilter, FleetPage, Keys, PortalLink, PortalSession,
     Problem, RequiredRole,

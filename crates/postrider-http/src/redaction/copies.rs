@@ -11,9 +11,8 @@ use postrider::{Error, ScheduleInfo};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value};
 
-use super::jobs::foreign;
 use super::redact::Redact;
-use super::visibility::{Judge, withhold};
+use super::visibility::{Judge, foreign, withhold};
 use super::{MASK, mask};
 
 /// What precedes the error that a bulk action has searched for, in the audit log.

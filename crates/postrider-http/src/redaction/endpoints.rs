@@ -18,6 +18,7 @@ use postrider::webhook::{
 use super::RedactedAdmin;
 use super::redact::{forward, forward_plain_text};
 use super::visibility::{CallerVisibility, Judge};
+// tidy: circle — only a verified link can make the session that unlocks its deliveries.
 use crate::PortalSession;
 
 /// [`Endpoints`] whose results are redacted for one caller.

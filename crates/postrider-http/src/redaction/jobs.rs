@@ -12,11 +12,9 @@ use serde_json::value::RawValue;
 
 use super::copies::masked_alert;
 use super::redact::Redact;
-use super::visibility::{Judge, Masked, withhold};
+use super::visibility::{Judge, Masked, foreign, withhold};
 use super::{Redaction, mask};
 
-/// The prefix of filter errors, in which PostgreSQL quotes the offending value.
-const FILTER_ERROR_PREFIX: &str = "filter: ";
 /// The job kind that sends alerts.
 const ALERT: &str = "webhook.alert";
 
@@ -35,14 +33,6 @@ pub struct ShownJob {
 pub(super) struct ShownLog {
     pub(super) job_id: i64,
     pub(super) page: LogPage,
-}
-
-/// Returns the error, unless Postrider itself wrote it about a webhook delivery.
-pub(super) fn foreign<'a>(
-    subscription: &str,
-    error: Option<&'a mut String>,
-) -> Option<&'a mut String> {
-    error.filter(|error| subscription != DELIVERY || error.starts_with(FILTER_ERROR_PREFIX))
 }
 
 /// Masks the arguments of an enqueued job.

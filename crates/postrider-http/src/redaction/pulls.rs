@@ -3,6 +3,7 @@
 use postrider::admin::{Admin, PullRequest, PullWorker, PulledDelivery, PulledJob};
 use postrider::{Error, Uuid};
 
+// tidy: circle — the unredacted handle must stay private to `redaction`.
 use crate::{As, Consumer};
 
 /// A consumer's access to whole events and jobs.

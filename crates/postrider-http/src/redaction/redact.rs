@@ -71,7 +71,7 @@ macro_rules! forward_plain_text {
 }
 pub(super) use forward_plain_text;
 
-/// Implements [`Redact`] for a type that only holds a list of results.
+/// Implements [`Redact`] for a type that only contains a list of results.
 macro_rules! holds {
     ($holder:ty $(where $item:ident)?, |$one:ident| $items:expr) => {
         impl$(<$item: Redact>)? Redact for $holder {
@@ -93,7 +93,7 @@ holds!(EventPage, |page| page.items.as_mut_slice());
 holds!(ErrorGroups, |groups| groups.items.as_mut_slice());
 holds!(Attention, |attention| attention.items.as_mut_slice());
 
-/// Declares that types hold neither a payload nor any text that a handler, a sink, a filter or a
+/// Declares that types have neither a payload nor any text that a handler, a sink, a filter or a
 /// receiver has written. Never list `String`, or a collection of strings: every operation that
 /// returns text would then pass without a decision.
 macro_rules! has_no_job_text {

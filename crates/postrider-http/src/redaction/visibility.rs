@@ -9,9 +9,13 @@ use std::sync::Arc;
 
 use postrider::Error;
 use postrider::admin::{Admin, JobDocuments, Role};
+use postrider::webhook::DELIVERY;
 use serde_json::value::RawValue;
 
 use super::{MASK, Redaction, Rule};
+
+/// The prefix of filter errors, in which PostgreSQL quotes the offending value.
+const FILTER_ERROR_PREFIX: &str = "filter: ";
 
 /// The largest document that is loaded for a job in a list, in bytes. A page may need many.
 const LISTED_BYTES_MAX: i32 = 16 << 10;
@@ -210,4 +214,12 @@ pub(super) fn withhold(error: &mut String) {
     if !ERASED.contains(&error.as_str()) {
         MASK.clone_into(error);
     }
+}
+
+/// Returns the error, unless Postrider itself wrote it about a webhook delivery.
+pub(super) fn foreign<'a>(
+    subscription: &str,
+    error: Option<&'a mut String>,
+) -> Option<&'a mut String> {
+    error.filter(|error| subscription != DELIVERY || error.starts_with(FILTER_ERROR_PREFIX))
 }

@@ -7,25 +7,12 @@ use maud::{Markup, html};
 use postrider::fields::Access;
 use postrider::webhook::{Endpoint, EndpointState};
 use postrider_http::{Path, Problem};
-use serde::Deserialize;
 
+use super::log::Params;
 use super::{EndpointContext, EndpointUser, Id, health, log, picker};
 use crate::display;
 use crate::parts::{ButtonStyle, button, facts, state, time, time_or_none};
 use crate::query::PageQuery;
-
-/// The query parameters that filter the deliveries.
-#[derive(Debug, Default, Deserialize)]
-pub(super) struct Params {
-    #[serde(default)]
-    pub(super) state: String,
-    #[serde(default)]
-    pub(super) event: String,
-    #[serde(default)]
-    pub(super) subject: String,
-    pub(super) before: Option<i64>,
-    did: Option<String>,
-}
 
 pub(super) async fn page<U: EndpointUser>(
     user: U,

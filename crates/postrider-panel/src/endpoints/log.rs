@@ -9,12 +9,25 @@ use postrider::ErrorKind;
 use postrider::admin::{EventRef, JobView, Page, StateCount, Waiting};
 use postrider::webhook::{Delivered, DeliveryFilter, DeliverySearch};
 use postrider_http::Problem;
+use serde::Deserialize;
 
 use super::EndpointContext;
-use super::detail::Params;
 use crate::display;
-use crate::jobs::non_empty;
 use crate::parts::{Table, address, empty_state, field, pager, state_tab, time};
+use crate::query::non_empty;
+
+/// The query parameters that filter the deliveries.
+#[derive(Debug, Default, Deserialize)]
+pub(super) struct Params {
+    #[serde(default)]
+    pub(super) state: String,
+    #[serde(default)]
+    pub(super) event: String,
+    #[serde(default)]
+    pub(super) subject: String,
+    pub(super) before: Option<i64>,
+    pub(super) did: Option<String>,
+}
 
 /// The number of deliveries per page.
 const PAGE_SIZE: i64 = 25;

@@ -1,6 +1,6 @@
 //! The catalogue in which an endpoint's event types are ticked.
 //!
-//! Each checkbox stands for exactly one pattern, and a text input holds all patterns that have no
+//! Each checkbox stands for exactly one pattern, and a text input has all patterns that have no
 //! checkbox. So a form that is saved untouched changes nothing, and ticking every type of a group
 //! never subscribes to its future types. The text input alone is a complete form, too.
 
@@ -12,9 +12,10 @@ use postrider::fields::FieldKind;
 use postrider::{Error, Glob, Invalid, TypeName};
 
 use super::EndpointContext;
+use crate::display;
 use crate::form::SettingsForm;
 use crate::parts::prose;
-use crate::{display, portal};
+use crate::published::published;
 
 /// The field, and the name of the text input.
 pub(super) const KEY: &str = "types";
@@ -185,7 +186,7 @@ impl Picker<'_> {
             } }
             @if let Some(example) = &one.example { details {
                 summary { "Example" }
-                pre tabindex="0" { (portal::published(example)) }
+                pre tabindex="0" { (published(example)) }
                 (schema.unwrap_or_default())
             } } @else if let Some(path) = self.ctx.type_page(&one.name) {
                 a href=(path) target="_blank" { "Details" span .unseen { " (opens a new tab)" } }

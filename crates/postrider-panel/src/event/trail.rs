@@ -6,8 +6,10 @@ use postrider::admin::{
 };
 
 use crate::frame::Frame;
-use crate::parts::{ButtonStyle, Table, button, prose, state, time, time_or_none};
-use crate::{display, replays, subscriptions};
+use crate::parts::{
+    ButtonStyle, Table, button, prose, state, subscription_path, time, time_or_none,
+};
+use crate::{display, replays};
 
 /// Renders the badge of an event's overall outcome.
 pub(super) fn badge(outcome: EventOutcome) -> Markup {
@@ -95,7 +97,7 @@ fn table(frame: &Frame, recipients: &[&Recipient], caption: &str) -> Markup {
 fn name(one: &Recipient) -> Markup {
     let (noun, path) = match one.endpoint_id {
         Some(id) => ("endpoint", format!("/endpoints/{id}")),
-        None => ("subscription", subscriptions::path(&one.name)),
+        None => ("subscription", subscription_path(&one.name)),
     };
     html! {
         @if one.is_deleted { (one.name) span .sub { "deleted " (noun) } }

@@ -7,9 +7,9 @@ use postrider::admin::{
 use postrider_http::ShownJob;
 
 use super::ERROR_SHOWN;
+use crate::display;
 use crate::frame::Frame;
-use crate::parts::{ButtonStyle, button, prose, time};
-use crate::{display, subscriptions};
+use crate::parts::{ButtonStyle, button, prose, subscription_path, time};
 
 /// Says why a job has ended, if that was no failure.
 pub(super) fn reason(ShownJob { detail, context, .. }: &ShownJob) -> Markup {
@@ -54,7 +54,7 @@ pub(super) fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup 
     let remedy = match waiting.reason {
         WaitReason::FailingEndpoint => post(format!("/endpoints/{key}/retry"), "Try now"),
         WaitReason::Paused => {
-            post(format!("{}/resume", subscriptions::path(&of.subscription)), "Resume")
+            post(format!("{}/resume", subscription_path(&of.subscription)), "Resume")
         }
         WaitReason::QueuePaused => post(crate::queues::action(&of.queue, "resume"), "Resume queue"),
         WaitReason::HeldKey => html! { a .button href="/keys" { "View held keys" } },

@@ -1,4 +1,4 @@
-//! Retries a job, after a confirmation if that repeats steps or follows a discard event.
+//! Retries a job, after a confirmation if that repeats steps or comes after a discard event.
 //!
 //! Invariant: the action itself asks for the confirmation, so no button on any page can skip it.
 

@@ -4,10 +4,10 @@ use maud::{Markup, html};
 use postrider::admin::{ErrorGroup, ErrorGroups, JobFilter, JobSearch, JobView};
 use postrider_http::{As, Problem, Viewer};
 
-use super::Params;
 use crate::bulk::{self, Action};
 use crate::display;
 use crate::frame::Frame;
+use crate::job_filter::Params;
 use crate::parts::Table;
 
 /// The number of groups shown.

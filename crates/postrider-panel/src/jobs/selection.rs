@@ -5,9 +5,10 @@ use axum::response::{Html, IntoResponse, Response};
 use maud::{Markup, html};
 use postrider_http::{As, Operator, Problem};
 
-use super::{PageData, Params};
+use super::PageData;
 use crate::bulk::Action;
 use crate::frame::{Frame, Section};
+use crate::job_filter::Params;
 use crate::query::PageQuery;
 use crate::{display, flash};
 

@@ -13,8 +13,8 @@ use postrider::{SinkKind, Source};
 use super::flow::{Flow, Tone, missing_relay};
 use crate::attention::LATE_MS;
 use crate::frame::Frame;
-use crate::parts::address;
-use crate::{attention, display, subscriptions};
+use crate::parts::{address, subscription_path};
+use crate::{attention, display};
 
 /// The flows and the types that fit on the first screen.
 const FLOWS_MAX: usize = 9;
@@ -197,7 +197,7 @@ fn destination(flow: &Flow<'_>, attention: &Attention) -> Node {
     let node = match declared.sink {
         SinkKind::Handler => Node::new("Workers", &queue, &workers),
         SinkKind::Pull => Node::new("Pull clients", &queue, &workers),
-        sink => Node::new(sink.as_str(), "sink", &subscriptions::path(&declared.name)),
+        sink => Node::new(sink.as_str(), "sink", &subscription_path(&declared.name)),
     };
 
     let trouble = attention.of_subscription(&declared.name).find_map(|one| match one.kind {
@@ -257,7 +257,7 @@ impl Row<'_> {
         let from: Vec<_> = self.from.iter().map(|node| node.name.as_str()).collect();
         let from = display::truncate(&from.join(", "), NAME_MAX);
 
-        Node { tone: *tone, ..Node::new(name, &note, &subscriptions::path(name)) }.render(
+        Node { tone: *tone, ..Node::new(name, &note, &subscription_path(name)) }.render(
             &html! { @if *completed_per_s > 0.0 {
             span .rate { (display::rate(*completed_per_s)) "/s" } } },
             &html! { small .way { (breakable(&from)) " → " (self.to.name) } },

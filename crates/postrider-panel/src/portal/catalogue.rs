@@ -8,9 +8,10 @@ use postrider_http::{Path, PortalSession, Problem, Query};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::Frame;
 use crate::display;
 use crate::parts::{Table, address, empty_state, field, prose, segment};
+use crate::portal_frame::Frame;
+use crate::published::published;
 
 /// The number of types per page.
 const PAGE_SIZE: i64 = 50;
@@ -158,24 +159,5 @@ fn type_label(field: &Value) -> String {
             names.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" or ")
         }
         _ => "see the schema".to_owned(),
-    }
-}
-
-/// Formats a schema, or a part of one, as tenants may read it.
-pub(crate) fn published(value: &Value) -> String {
-    let mut value = value.clone();
-    remove_comments(&mut value);
-    display::indented(&value.to_string())
-}
-
-/// Removes `$comment`, which JSON Schema reserves for a schema's maintainers.
-fn remove_comments(value: &mut Value) {
-    match value {
-        Value::Object(members) => {
-            members.retain(|name, member| name != "$comment" || !member.is_string());
-            members.values_mut().for_each(remove_comments);
-        }
-        Value::Array(items) => items.iter_mut().for_each(remove_comments),
-        _ => {}
     }
 }

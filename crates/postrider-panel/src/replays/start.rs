@@ -16,9 +16,9 @@ use postrider_http::{As, Operator, Path, Problem};
 use serde::Deserialize;
 
 use crate::frame::{Frame, Section};
-use crate::parts::{address, facts, prose};
+use crate::parts::{address, facts, prose, subscription_path};
 use crate::query::PageQuery;
-use crate::{display, flash, subscriptions};
+use crate::{display, flash};
 
 /// How long the count may take.
 const COUNT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -75,7 +75,7 @@ impl Entered {
 
 /// Returns the path of the form.
 pub(crate) fn path(subscription: &str) -> String {
-    format!("{}/replay", subscriptions::path(subscription))
+    format!("{}/replay", subscription_path(subscription))
 }
 
 pub(crate) async fn page(
@@ -104,7 +104,7 @@ pub(crate) async fn page(
         div .top {
             nav .crumb aria-label="Breadcrumb" {
                 a href="/subscriptions" { "Subscriptions" } " / "
-                a href=(subscriptions::path(&name)) { (name) } " / replay" }
+                a href=(subscription_path(&name)) { (name) } " / replay" }
             h1 { "Replay past events to " (name) }
         }
         (content)
@@ -131,7 +131,7 @@ fn form(name: &str, entered: &Entered, error: Option<&Error>) -> Markup {
             }
             div {
                 button .main { "Count events" } " "
-                a .button href=(subscriptions::path(name)) { "Back" }
+                a .button href=(subscription_path(name)) { "Back" }
             }
         }
     }
@@ -172,5 +172,5 @@ pub(crate) async fn submit(
 ) -> Result<Response, Problem> {
     let new = entered.parse(&name)?;
     caller.redacted().start_replay(&new).await?;
-    Ok(flash::redirect(&subscriptions::path(&name), "replay-started"))
+    Ok(flash::redirect(&subscription_path(&name), "replay-started"))
 }

@@ -1,7 +1,7 @@
 //! Declares a limit for every string, list and map in the API's requests.
 //!
 //! Limits go by name, so that a `tenant` has the same one everywhere. A limit that a type already
-//! declares stays. The server enforces them all from the document, in `input/declared.rs`.
+//! declares stays. The server enforces them all from the document, in `operation.rs`.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::{entries_mut, items_mut, referenced};
 use crate::idempotency;
-use crate::input::{UNLESS_STORED, WORD_BYTES_MAX};
+use crate::operation::{UNLESS_STORED, WORD_BYTES_MAX};
 
 /// Limits, each with the names that have it. `OWNER.NAME` takes precedence over `NAME`, where the
 /// owner is a schema or the path of an operation. `NAME[]` stands for the items of a list or the

@@ -16,8 +16,9 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use crate::Problem;
-use crate::api::DOCUMENT;
-use crate::tenant::Rule;
+
+/// The OpenAPI document, as JSON.
+pub(crate) const DOCUMENT: &str = include_str!("../openapi.json");
 
 /// The limit of a string that has a fixed form or fixed values, such as a time or a state.
 pub(crate) const WORD_BYTES_MAX: usize = 255;
@@ -51,9 +52,9 @@ fn parsed(part: Option<&&RawValue>) -> Value {
 
 /// An operation of the API. Its route puts it into the extensions of each request.
 pub(crate) struct Operation {
-    method: &'static str,
+    pub(crate) method: &'static str,
     /// The path below `/v1`.
-    path: &'static str,
+    pub(crate) path: &'static str,
     input: OnceLock<Input>,
 }
 
@@ -70,10 +71,6 @@ impl Operation {
     /// Returns the operation of a request, or `None` for a page.
     pub(crate) fn of(request: &Extensions) -> Option<&'static Self> {
         request.get().copied()
-    }
-
-    pub(crate) fn tenant_rule(&self) -> Rule {
-        Rule::of(self.method, self.path)
     }
 
     fn input(&self) -> &Input {
@@ -224,7 +221,7 @@ impl fmt::Display for Location<'_> {
 struct Check<'a> {
     limits: &'a Limits,
     location: &'a Location<'a>,
-    /// Carries the problem past the parser, whose errors hold only text.
+    /// Carries the problem past the parser, whose errors have only text.
     excess: &'a Cell<Option<Problem>>,
 }
 

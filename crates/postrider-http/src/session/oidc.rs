@@ -11,16 +11,17 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 use jsonwebtoken::get_current_timestamp;
 use postrider::admin::{NewToken, Via};
-use serde::Deserialize;
 
-use super::attempt::{self, Attempt, Attempts};
-use super::claims::Claims;
-use super::failure::{Failure, oauth_error};
-use super::{CALLBACK, LOG, Oidc, PERSON_PREFIX, START};
+use super::{COOKIE_CHECK, Destination, open, redirect, with_cookies};
 use crate::cookie::Cookie;
 use crate::handler::get;
-use crate::session::{self, COOKIE_CHECK, Destination, local_path, redirect, with_cookies};
-use crate::{Keys, Problem, Query, Web};
+use crate::oidc::attempt::{Attempt, Attempts, LIFETIME};
+use crate::oidc::callback::{Returned, authenticate};
+use crate::oidc::claims::Claims;
+use crate::oidc::failure::Failure;
+use crate::oidc::{CALLBACK, LOG, Oidc, PERSON_PREFIX, START};
+use crate::return_path::{local_path, with_next};
+use crate::{Problem, Query, Web};
 
 pub(crate) fn router() -> Router<Web> {
     Router::new().route(START, get(start)).route(CALLBACK, get(callback))
@@ -43,7 +44,7 @@ async fn start(
     let now = get_current_timestamp();
 
     let attempt = Attempt::new(&next, now);
-    let url = oidc.0.authorization_url(&attempt, web.keys()).await;
+    let url = oidc.authorization_url(&attempt, web.keys()).await;
     let url = url.map_err(|failure| Problem::from(failure).of_sign_in(&next))?;
 
     let mut attempts = Attempts::read(Cookie::Attempts.get(&request), now);
@@ -54,19 +55,8 @@ async fn start(
 /// Builds the `Set-Cookie` values that keep `attempts`.
 fn store(oidc: &Oidc, request: &Parts, attempts: &Attempts) -> Vec<String> {
     let value = attempts.cookie();
-    let lifetime = if value.is_empty() { Duration::ZERO } else { attempt::LIFETIME };
+    let lifetime = if value.is_empty() { Duration::ZERO } else { LIFETIME };
     Cookie::Attempts.set(request, oidc.settings().panel_address.origin(), &value, lifetime)
-}
-
-/// The parameters with which the provider sends the browser back.
-#[derive(Deserialize)]
-struct Returned {
-    #[serde(default)]
-    state: String,
-    code: Option<String>,
-    iss: Option<String>,
-    error: Option<String>,
-    error_description: Option<String>,
 }
 
 async fn callback(
@@ -91,35 +81,11 @@ async fn callback(
             let origin = settings.panel_address.origin();
             let lifetime = settings.session_lifetime;
             let cookies = Cookie::Session.set(&request, origin, &session, lifetime);
-            redirect(&session::with_next(COOKIE_CHECK, &attempt.next()), &cookies)
+            redirect(&with_next(COOKIE_CHECK, &attempt.next()), &cookies)
         }
         Err(problem) => problem.of_sign_in(&attempt.next()).into_response(),
     };
     Ok(with_cookies(response, &store(&oidc, &request, &attempts)))
-}
-
-/// Asks the provider who signed in. Returns its issuer and the person's claims.
-async fn authenticate(
-    Oidc(provider): &Oidc,
-    keys: &Keys,
-    attempt: &Attempt,
-    returned: Returned,
-) -> Result<(String, Claims), Failure> {
-    if let Some(error) = &returned.error {
-        return Err(Failure::Denied(oauth_error(error, returned.error_description.as_deref())));
-    }
-
-    let metadata = provider.metadata().await?;
-    // RFC 9207: `iss` must match, and a provider that has promised it must send it.
-    let is_promised = metadata.authorization_response_iss_parameter_supported == Some(true);
-    if returned.iss.map_or(is_promised, |issuer| issuer != metadata.issuer) {
-        return Err(Failure::invalid("it does not name the expected issuer"));
-    }
-
-    let code = returned.code.ok_or_else(|| Failure::invalid("it contains no code"))?;
-    let tokens = provider.redeem(&metadata, code, attempt.verifier(keys)).await?;
-    let claims = provider.claims(&metadata, &tokens, &attempt.nonce(keys)).await?;
-    Ok((metadata.issuer.clone(), claims))
 }
 
 /// Opens a session with the person's role, and returns its secret.
@@ -144,7 +110,7 @@ async fn admit(web: &Web, oidc: &Oidc, issuer: &str, claims: &Claims) -> Result<
     let revoked = || Problem::forbidden("an admin signed you out just now").hint("sign in again");
     let holder = web.admin().admit_person(&NewToken { name, role, hash, lifetime }).await?;
     let holder = holder.ok_or_else(revoked)?;
-    let session = session::open(web, &holder, lifetime).await?.ok_or_else(revoked)?;
+    let session = open(web, &holder, lifetime).await?.ok_or_else(revoked)?;
 
     tracing::info!(target: LOG, name = holder.name, subject, %role, "signed in");
     Ok(session)
