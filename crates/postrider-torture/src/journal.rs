@@ -82,6 +82,11 @@ impl Journal {
         self.write(&self.driver, fact);
     }
 
+    /// Counts an operator's command under its name, or as failed.
+    pub(crate) fn count_command(&self, name: &str, result: &Result) {
+        self.count("commands", if result.is_ok() { name } else { "failed" }, 1);
+    }
+
     pub(crate) fn count(&self, group: &'static str, name: &str, times: u64) {
         *self.counts.borrow_mut().entry(group).or_default().entry(name.into()).or_default() +=
             times;

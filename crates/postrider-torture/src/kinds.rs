@@ -1,6 +1,7 @@
 //! The loads, faults, points and processes that a plan can name.
 
 use clap::ValueEnum;
+use postrider_embedded::BrokerKind;
 use serde::{Deserialize, Serialize};
 
 /// Declares an enum whose values have the same names in flags, plan files and reports.
@@ -256,5 +257,15 @@ impl Target {
 
     pub(crate) fn is_worker(self) -> bool {
         matches!(self, Self::WorkerA | Self::WorkerB)
+    }
+}
+
+pub(crate) fn kind_of(broker: Broker) -> BrokerKind {
+    match broker {
+        Broker::Kafka => BrokerKind::Kafka,
+        Broker::Mqtt => BrokerKind::Mqtt,
+        Broker::Nats => BrokerKind::Nats,
+        Broker::Rabbitmq => BrokerKind::Rabbitmq,
+        Broker::Redis => BrokerKind::Redis,
     }
 }

@@ -10,8 +10,8 @@ pub(crate) mod observations;
 pub(crate) mod operators;
 pub(crate) mod producers;
 pub(crate) mod programs;
+mod promises;
 pub(crate) mod pull;
-pub(crate) mod recipients;
 pub(crate) mod replays;
 mod snapshots;
 pub(crate) mod sources;
@@ -19,6 +19,7 @@ mod steps;
 mod timers;
 mod twins;
 mod webhooks;
+mod writes;
 
 use std::rc::Rc;
 
@@ -26,8 +27,9 @@ use tokio::task::JoinHandle;
 use tokio_postgres::Client;
 
 use crate::kinds::Load;
+use crate::names::{BACKFILLED, FLEET_SENT};
 use crate::world::World;
-use crate::{Result, databases};
+use crate::{Result, databases, recipients};
 
 /// Installs the schema, starts the receivers and declares the recipients.
 pub(crate) async fn set_up(world: &Rc<World>) -> Result {
@@ -47,7 +49,7 @@ pub(crate) async fn set_up(world: &Rc<World>) -> Result {
         types.extend(twins::TYPES);
     }
     if world.plan.has(Load::Fleet) {
-        types.push(fleet::SENT);
+        types.push(FLEET_SENT);
     }
     world.operate(&format!("types declare --external {}", types.join(" "))).await?;
 
@@ -63,14 +65,14 @@ pub(crate) async fn set_up(world: &Rc<World>) -> Result {
             Load::Brokers => {
                 format!("subscriptions create {name} {}", brokers::start(world, name).await?)
             }
-            _ if name == replays::BACKFILLED => continue,
+            _ if name == BACKFILLED => continue,
             _ if recipient.types.is_empty() => format!("jobs declare {name}"),
             _ => format!("subscriptions create {name}"),
         };
         world.operate(&format!("{command} {}", recipient.flags())).await?;
     }
 
-    recipients::record_promises(world).await?;
+    promises::record_promises(world).await?;
 
     prepare_loads(world).await
 }

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use postrider_embedded::Binaries;
 
-use crate::Result;
 use crate::kinds::{Broker, Kind, Load};
 use crate::sandbox::{Sandbox, find, output_of};
+use crate::{Result, kinds};
 
 /// A build of `postrider`.
 #[derive(Clone)]
@@ -175,7 +175,7 @@ impl Machine {
         if !self.sinks.contains(&broker.to_string()) {
             return Some("a program that was built with this sink".into());
         }
-        let server = crate::load::brokers::kind_of(broker).program();
+        let server = kinds::kind_of(broker).program();
         find(server).is_none().then(|| server.into())
     }
 }

@@ -71,7 +71,7 @@ async fn wait_for_release(holds: mpsc::Sender<Hold>) {
     }
 }
 
-/// Follows one conversation with PostgreSQL, and pauses it at the points that faults wait for.
+/// Tracks one conversation with PostgreSQL, and pauses it at the points that faults wait for.
 fn tap(traps: Traps) -> Tap {
     let mut conversation = Conversation::default();
     Box::new(move |direction, bytes| {

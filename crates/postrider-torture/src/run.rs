@@ -14,8 +14,9 @@ use crate::monitor::Monitor;
 use crate::plan::Plan;
 use crate::postgres::{MAIN, value};
 use crate::report::Report;
+use crate::supervisor;
 use crate::world::World;
-use crate::{Result, fault, pause, process, verdict, witness};
+use crate::{Result, describe, fault, pause, verdict};
 
 /// How long to wait for the remaining work to shrink. A failing endpoint is not retried for 300 s.
 const REST_SECONDS: i64 = 330;
@@ -41,7 +42,7 @@ async fn conduct(plan: &Plan, machine: &Machine, output: &Path) -> Result<Report
     journal.say(&format!("PostgreSQL {}, {plan}", machine.postgres.version()));
 
     Box::pin(load::set_up(&world)).await?;
-    Box::pin(world.witness.read(&world)).await?;
+    Box::pin(world.witness.read(&world.postgres, &world.journal)).await?;
 
     let mut monitor = Monitor::default();
     let has_ended = tokio::select! {
@@ -78,7 +79,7 @@ async fn exercise(world: &Rc<World>) -> Result {
     world.journal.say("the load begins");
     world.planned_end.set(now() + i64::from(world.plan.seconds) * SECOND);
     let mut clients = load::start(world);
-    clients.push(crate::spawn(witness::follow(Rc::clone(world))));
+    clients.push(crate::spawn(keep_reading_log(Rc::clone(world))));
 
     let mut faults = Vec::new();
     for fault in &world.plan.faults {
@@ -107,7 +108,7 @@ async fn start_processes(world: &Rc<World>) -> Result {
     let began = now();
 
     for target in &targets {
-        world.start(target.to_string(), Box::pin(process::supervise(Rc::clone(world), *target)));
+        world.start(target.to_string(), Box::pin(supervisor::supervise(Rc::clone(world), *target)));
     }
 
     for database in world.databases() {
@@ -175,4 +176,17 @@ async fn wait_for_rest(world: &World) -> Result {
     }
 
     Ok(())
+}
+
+/// Reads the log for as long as the load runs.
+async fn keep_reading_log(world: Rc<World>) {
+    while world.has_load.get() {
+        match Box::pin(world.witness.read(&world.postgres, &world.journal)).await {
+            Ok(true) => continue,
+            Ok(false) => {}
+            // Faults may make a read fail. Only the last one, after the faults, must succeed.
+            Err(error) => world.journal.log("witness", &describe(&*error)),
+        }
+        pause(2000).await;
+    }
 }

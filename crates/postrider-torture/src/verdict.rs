@@ -18,7 +18,7 @@ pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
     let client = world.postgres.connect().await?;
 
     journal.say("checking the history");
-    while world.witness.read(world).await? {}
+    while world.witness.read(&world.postgres, &world.journal).await? {}
     producers::resolve(world, &client).await?;
     record_effects(world, &client).await?;
     if world.plan.has(Load::Replays) {

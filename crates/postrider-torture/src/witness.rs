@@ -1,22 +1,21 @@
 //! Keeps the checker's witness reading the write-ahead log through restarts and rewinds.
 
 use std::cell::Cell;
-use std::rc::Rc;
 
 use postrider_checker::{Database, Micros, Slot, Witness, now};
 use tokio::sync::{Mutex, MutexGuard};
 use tokio_postgres::Client;
 
-use crate::journal::SECOND;
-use crate::world::World;
-use crate::{Result, describe, pause};
+use crate::Result;
+use crate::journal::{Journal, SECOND};
+use crate::postgres::Postgres;
 
 /// How long the witness may lag before the producers wait for it.
 const LAG_MAX: Micros = 10 * SECOND;
 
-/// The reader of a run's log.
+/// The reader of a torture run's log.
 #[derive(Default)]
-pub(crate) struct Follower {
+pub(crate) struct LogReader {
     /// Absent before the first read and after a rewind.
     witness: Mutex<Option<Witness>>,
     /// The time since which no read has reached the end of the log.
@@ -28,10 +27,10 @@ pub(crate) fn database(client: &Client) -> Database<'_> {
     Database::new(client, "postrider").item_field("item")
 }
 
-impl Follower {
+impl LogReader {
     /// Reads the log, and returns whether more is waiting.
-    pub(crate) async fn read(&self, world: &World) -> Result<bool> {
-        let result = Box::pin(self.poll(world)).await;
+    pub(crate) async fn read(&self, postgres: &Postgres, journal: &Journal) -> Result<bool> {
+        let result = Box::pin(self.poll(postgres, journal)).await;
         let since = self.behind_since.get().unwrap_or_else(now);
         self.behind_since.set(matches!(result, Ok(true)).then_some(since));
         result
@@ -42,15 +41,15 @@ impl Follower {
         self.behind_since.get().is_some_and(|since| now() - since > LAG_MAX)
     }
 
-    async fn poll(&self, world: &World) -> Result<bool> {
+    async fn poll(&self, postgres: &Postgres, journal: &Journal) -> Result<bool> {
         let mut witness = self.witness.lock().await;
-        let client = world.postgres.connect().await?;
+        let client = postgres.connect().await?;
         let database = database(&client);
 
         let witness = match &mut *witness {
             Some(witness) => witness,
             None => {
-                let file = world.journal.history.join("wal.jsonl");
+                let file = journal.history.join("wal.jsonl");
                 let writer = postrider_checker::Writer::open(&file, "database")?;
                 let slot = Slot::Named("witness".into());
                 witness.insert(Witness::start(&database, slot, writer).await?)
@@ -62,27 +61,18 @@ impl Follower {
     }
 
     /// Ends the witness before a rewind. A new one starts when the guard is dropped.
-    pub(crate) async fn suspend(&self, world: &World) -> Result<MutexGuard<'_, Option<Witness>>> {
+    pub(crate) async fn suspend(
+        &self,
+        postgres: &Postgres,
+        journal: &Journal,
+    ) -> Result<MutexGuard<'_, Option<Witness>>> {
         // A witness cannot start beside an open writer, and then has nothing to read.
-        while self.read(world).await.unwrap_or(false) {}
+        while self.read(postgres, journal).await.unwrap_or(false) {}
 
         let mut guard = self.witness.lock().await;
         if let Some(witness) = guard.take() {
-            witness.stop(&database(&world.postgres.connect().await?)).await?;
+            witness.stop(&database(&postgres.connect().await?)).await?;
         }
         Ok(guard)
-    }
-}
-
-/// Reads the log for as long as the load runs.
-pub(crate) async fn follow(world: Rc<World>) {
-    while world.has_load.get() {
-        match Box::pin(world.witness.read(&world)).await {
-            Ok(true) => continue,
-            Ok(false) => {}
-            // Faults may make a read fail. Only the last one, after the faults, must succeed.
-            Err(error) => world.journal.log("witness", &describe(&*error)),
-        }
-        pause(2000).await;
     }
 }

@@ -1,4 +1,11 @@
-//! Everything that the loads and faults of one run share. All tasks run on one thread.
+//! Everything that the loads and faults of a torture run share. All tasks run on one thread.
+
+pub(crate) mod acknowledged;
+pub(crate) mod ledger;
+pub(crate) mod misdeeds;
+pub(crate) mod observations;
+pub(crate) mod provider;
+pub(crate) mod starts;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -16,20 +23,21 @@ use tokio::task::JoinHandle;
 
 use crate::journal::{Journal, SECOND};
 use crate::kinds::{Kind, Target};
-use crate::load::logins::Provider;
-use crate::load::neighbours::Misdeeds;
-use crate::load::observations::Observations;
-use crate::load::producers::Ledger;
-use crate::load::programs::Starts;
-use crate::load::recipients::{self, Recipient};
-use crate::load::sources::Acknowledged;
 use crate::machine::Machine;
 use crate::plan::Plan;
 use crate::postgres::{MAIN, Postgres};
 use crate::process::Process;
 use crate::proxy::Proxy;
+use crate::recipients::Recipient;
 use crate::sandbox::{Sandbox, output_of};
-use crate::{Result, describe};
+use crate::witness::LogReader;
+use crate::{Result, describe, recipients};
+use acknowledged::Acknowledged;
+use ledger::Ledger;
+use misdeeds::Misdeeds;
+use observations::Observations;
+use provider::Provider;
+use starts::Starts;
 
 /// The master key. It protects only the secrets of the run's own endpoints.
 const MASTER_KEY: &str = "dG9ydHVyZSBydW5zIGtlZXAgbm8gc2VjcmV0cy4uLi4=";
@@ -43,7 +51,7 @@ pub(crate) const FLEET_VARIABLE: &str = "POSTRIDER_FLEET_QUERY";
 /// How long the driver waits for something that a healthy system does within seconds.
 const PATIENCE: Micros = 120 * SECOND;
 
-/// The state of a run.
+/// The state of a torture run.
 pub(crate) struct World {
     pub(crate) plan: Plan,
     pub(crate) machine: Machine,
@@ -71,7 +79,7 @@ pub(crate) struct World {
     pub(crate) planned_end: Cell<Micros>,
     /// One lock for each kind of fault, for those that must not overlap.
     pub(crate) turns: Vec<Mutex<()>>,
-    pub(crate) witness: crate::witness::Follower,
+    pub(crate) witness: LogReader,
     processes: Vec<Process>,
     /// The proxy through which commands reach the database. No fault affects it.
     operators: Rc<Proxy>,
@@ -110,7 +118,7 @@ impl World {
             has_load: Cell::new(true),
             planned_end: Cell::default(),
             turns: Kind::value_variants().iter().map(|_| Mutex::new(())).collect(),
-            witness: crate::witness::Follower::default(),
+            witness: LogReader::default(),
             processes,
             operators: proxy()?,
             postgres,

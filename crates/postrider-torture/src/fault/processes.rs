@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use tokio::process::Child;
 
 use crate::plan::Fault;
-use crate::process::stop;
+use crate::supervisor::stop;
 use crate::world::World;
 use crate::{Result, pause, sandbox};
 

@@ -88,7 +88,7 @@ pub(super) async fn rewind(world: &World, fault: Fault) -> Result {
     }
     release_and_wait(&fault, None).await;
 
-    let suspended = world.witness.suspend(world).await?;
+    let suspended = world.witness.suspend(&world.postgres, &world.journal).await?;
     let id = world.journal.begin(fault, Effect::Rewind { to });
     match fault.kind {
         Kind::Failover => promote(world, &copy, fault.variant % 6).await?,

@@ -5,25 +5,15 @@ use std::rc::Rc;
 
 use clap::ValueEnum as _;
 use postrider_checker::{Delivery, Fact};
-use postrider_embedded::{BrokerKind, PrivateBroker};
+use postrider_embedded::PrivateBroker;
 use postrider_harness::Upstream;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use crate::Result;
-use crate::kinds::Broker;
+use crate::kinds::{Broker, kind_of};
 use crate::proxy::Proxy;
 use crate::world::World;
-
-pub(crate) fn kind_of(broker: Broker) -> BrokerKind {
-    match broker {
-        Broker::Kafka => BrokerKind::Kafka,
-        Broker::Mqtt => BrokerKind::Mqtt,
-        Broker::Nats => BrokerKind::Nats,
-        Broker::Rabbitmq => BrokerKind::Rabbitmq,
-        Broker::Redis => BrokerKind::Redis,
-    }
-}
 
 /// Starts the broker called `name`, and returns the flags of a subscription to it.
 pub(super) async fn start(world: &Rc<World>, name: &str) -> Result<String> {

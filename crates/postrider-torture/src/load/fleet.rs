@@ -9,20 +9,16 @@ use postrider_checker::now;
 use serde_json::json;
 use tokio::task::JoinHandle;
 
-use super::observations::Work;
-use super::producers::{write_once_in, write_surely};
+use super::writes::{write_once_in, write_surely};
 use crate::databases::{self, FIRST};
 use crate::journal::SECOND;
 use crate::kinds::Load;
+use crate::names::{FLEET_JOBS, FLEET_SENT};
 use crate::random::Random;
 use crate::report::located;
 use crate::world::World;
+use crate::world::observations::Work;
 use crate::{Result, pause, spawn};
-
-/// The type of the events.
-pub(super) const SENT: &str = "parcel.sent";
-/// The kind of the jobs.
-pub(super) const JOBS: &str = "fleet-jobs";
 
 /// The database that joins late.
 const LATE: &str = "north";
@@ -47,7 +43,7 @@ async fn join_late(world: Rc<World>) -> Result {
     world.journal.say(&format!("{LATE} is on the fleet's list"));
 
     let listed_at = now();
-    let probe = format!("begin; select postrider.record('{SENT}', 'probe'); rollback");
+    let probe = format!("begin; select postrider.record('{FLEET_SENT}', 'probe'); rollback");
     while world.postgres.run_in(LATE, &probe).await.is_err() {
         if world.is_overdue(listed_at) {
             let summary = format!("{LATE} took no events two minutes after it was listed");
@@ -73,8 +69,8 @@ async fn produce(world: Rc<World>, database: &'static str) {
         let data = json!({ "label": label, "position": number });
         let subject = format!("depot:{}", random.between(1, 3));
         let statements = format!(
-            "select postrider.record('{SENT}', '{subject}', '{data}', tenant => '{database}');
-             select postrider.enqueue('{JOBS}', '{data}', tenant => '{database}');"
+            "select postrider.record('{FLEET_SENT}', '{subject}', '{data}', tenant => '{database}');
+             select postrider.enqueue('{FLEET_JOBS}', '{data}', tenant => '{database}');"
         );
 
         if random.one_in(12) {
@@ -117,7 +113,7 @@ pub(super) async fn judge(world: &World) -> Result {
             find("phantom", format!("{work} was handled, but never committed"));
         }
 
-        let effects = include_str!("../sql/fleet_effects.sql").replace("TYPE", SENT);
+        let effects = include_str!("../sql/fleet_effects.sql").replace("TYPE", FLEET_SENT);
         for summary in world.postgres.run_in(database, &effects).await?.concat() {
             find("database", summary);
         }

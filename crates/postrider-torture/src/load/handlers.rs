@@ -12,12 +12,12 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::Mutex;
 
-use super::neighbours::{self, GUILTY, HEALTHY};
-use super::recipients::Recipient;
-use super::{observations, programs, twins};
+use super::{neighbours, observations, programs};
 use crate::journal::SECOND;
 use crate::kinds::{Load, Point, Target};
+use crate::names::{GUILTY, HEALTHY, PROGRAMS, TWIN_WAITER};
 use crate::random::Random;
+use crate::recipients::Recipient;
 use crate::world::World;
 use crate::{Result, pause, spawn};
 
@@ -33,7 +33,7 @@ printf '{"call":%s,"end":"done"}\n' $$"#;
 
 /// The refused deliveries in the open calls of one process's pipelined batch handlers.
 ///
-/// The engine holds back what follows a refusal in its key, whatever the handler says. A worker
+/// The engine sends nothing after a refusal in its key, whatever the handler says. A worker
 /// only repeats the driver's decisions, so the driver must refuse those deliveries too.
 #[derive(Default)]
 struct Refusals {
@@ -93,8 +93,8 @@ pub(crate) fn arguments(world: &World, target: Target) -> Vec<&str> {
             words.extend(["--in-transaction", name]);
         }
         match name {
-            programs::KIND => words.extend(["--interpreter", name]),
-            twins::WAITER => words.extend(["--waiter", name]),
+            PROGRAMS => words.extend(["--interpreter", name]),
+            TWIN_WAITER => words.extend(["--waiter", name]),
             GUILTY => words.extend(["--guilty", name]),
             _ => {}
         }
@@ -177,7 +177,7 @@ pub(crate) async fn serve(
         spawn(async move {
             world.process(target).proxy.pass(Point::InHandler).await;
             if target.is_worker() {
-                // The pause follows a check, so that changes can commit before the suspension.
+                // The pause comes after a check, so that changes can commit before the suspension.
                 let outcome = match line["check"].as_str() {
                     Some(subject) => programs::check(&world, subject).await,
                     None => outcome,

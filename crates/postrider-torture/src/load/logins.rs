@@ -5,33 +5,24 @@
 //! excuses a request with a token that the provider did not issue to the endpoint's own client.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use postrider_checker::{Micros, now};
+use postrider_checker::now;
 use serde_json::json;
 
-use super::recipients::Recipient;
 use super::webhooks::Receiver;
 use crate::Result;
 use crate::http::{self, Message};
 use crate::journal::SECOND;
 use crate::random::Random;
+use crate::recipients::Recipient;
 use crate::world::World;
 
 const CLIENT_FLAG: &str = "--oauth-client-id";
 /// The client that sends its secret in the body. The other uses Basic authentication.
 const POSTING_CLIENT: &str = "mill";
-
-/// The state of the provider.
-#[derive(Default)]
-pub(crate) struct Provider {
-    url: RefCell<String>,
-    /// The client of each token, and the time until which the token is valid.
-    tokens: RefCell<BTreeMap<String, (String, Micros)>>,
-}
 
 fn secret_of(client: &str) -> String {
     format!("secret-of-{client}")

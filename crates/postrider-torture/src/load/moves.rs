@@ -13,14 +13,16 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 use tokio_postgres::Client;
 
-use super::observations::{self, Attempt, Work};
-use super::producers::write_surely;
-use super::twins::{CHANGED, History, TENANT};
+use super::observations;
+use super::twins::{History, TENANT};
+use super::writes::write_surely;
 use crate::databases::FIRST;
 use crate::http::{self, Message};
 use crate::killer::Killer;
+use crate::names::TWIN_CHANGED;
 use crate::random::Random;
 use crate::world::World;
+use crate::world::observations::{Attempt, Work};
 use crate::{Result, pause, signature};
 
 const MOVER: &str = "mover";
@@ -50,12 +52,12 @@ pub(super) async fn set_up(world: &Rc<World>) -> Result {
         world.observations.borrow_mut().of(tenant).home = START;
 
         let (receiver, url) = Receiver::start(world, tenant, "twin-endpoint").await?;
-        let create = format!("endpoints create {url} --tenant {tenant} --type {CHANGED}");
+        let create = format!("endpoints create {url} --tenant {tenant} --type {TWIN_CHANGED}");
         receiver.learn_secret(&create).await?;
 
         let (receiver, url) = Receiver::start(world, tenant, "twin-planned-endpoint").await?;
         plan_file += &format!(
-            "[endpoints.{tenant}]\nurl = '{url}'\ntenant = '{tenant}'\ntypes = ['{CHANGED}']\n"
+            "[endpoints.{tenant}]\nurl = '{url}'\ntenant = '{tenant}'\ntypes = ['{TWIN_CHANGED}']\n"
         );
         planned.push((receiver, url));
     }

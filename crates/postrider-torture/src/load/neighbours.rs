@@ -4,39 +4,23 @@
 //! the rule `attempt-lost` reports. A guilty job must be discarded with an error that names its
 //! misdeed. To the checker, a misdeed is a fault.
 
-use std::cell::RefCell;
 use std::rc::Rc;
 
 use postrider_checker::{Effect, Fact, Micros, now};
 use tokio_postgres::Client;
 
-use super::producers::write_once;
+use super::writes::write_once;
 use crate::journal::SECOND;
 use crate::kinds::{Kind, Load, Target};
+use crate::names::HEALTHY;
 use crate::postgres::rows;
 use crate::random::Random;
 use crate::world::World;
+use crate::world::misdeeds::Misdeed;
 use crate::{Result, pause, spawn};
-
-/// The kind of the healthy jobs.
-pub(super) const HEALTHY: &str = "healthy";
-/// The kind whose argument is the name of a misdeed.
-pub(super) const GUILTY: &str = "guilty";
 
 /// The first id of a misdeed in the history, beyond those of planned faults.
 const FIRST_ID: u64 = 1_000_000;
-
-/// What a guilty job does. Each language implements it in its own way.
-struct Misdeed {
-    name: &'static str,
-    /// A job is only blamed for a crash after two earlier crashes.
-    attempts: u32,
-    /// For how long it may disturb its process.
-    seconds: u32,
-    may_end_process: bool,
-    /// The job's error must contain one of these.
-    errors: &'static [&'static str],
-}
 
 const ALONE: &str = "the job ran alone, so it is the likely cause";
 const TIMEOUT: &str = "took longer than";
@@ -56,17 +40,6 @@ static MISDEEDS: [Misdeed; 5] = [
         errors: &[ALONE, "SystemExit", "with the exit code 3"],
     },
 ];
-
-/// The misdeeds so far, each with the name of its process and the time until which it may last.
-#[derive(Default)]
-pub(crate) struct Misdeeds(RefCell<Vec<(&'static Misdeed, String, Micros)>>);
-
-impl Misdeeds {
-    /// Returns whether a misdeed may have disturbed a process since this time.
-    pub(crate) fn since(&self, time: Micros) -> bool {
-        self.0.borrow().iter().any(|(misdeed, _, until)| misdeed.seconds > 0 && *until >= time)
-    }
-}
 
 fn named(name: &str) -> Result<&'static Misdeed> {
     let misdeed = MISDEEDS.iter().find(|misdeed| misdeed.name == name);

@@ -4,95 +4,13 @@
 //! move. Here work is named by its tenant, its recipient and the `label` in its payload. A payload
 //! may also have a `position`, which grows within its key, and a time `not_before`.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use postrider_checker::{Micros, now};
+use postrider_checker::now;
 use serde_json::Value;
 
 use crate::journal::SECOND;
 use crate::kinds::Target;
 use crate::world::World;
-
-/// A delivery, job or step of one tenant.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Work {
-    pub(super) recipient: String,
-    pub(super) label: String,
-}
-
-/// An attempt that has started.
-pub(super) struct Attempt {
-    pub(super) tenant: String,
-    pub(super) work: Work,
-    /// The key and the position in it, if the recipient is ordered.
-    pub(super) position_in_key: Option<(String, u64)>,
-}
-
-/// The work of all tenants.
-#[derive(Default)]
-pub(crate) struct Observations {
-    tenants: BTreeMap<String, Tenant>,
-    /// The worker that last started a job in each database.
-    workers: BTreeMap<String, Target>,
-}
-
-/// The work of one tenant.
-#[derive(Default)]
-pub(super) struct Tenant {
-    /// The database that the tenant writes to.
-    pub(super) home: &'static str,
-    pub(super) has_moved: bool,
-    /// The work that its producer has committed, if the load keeps track of that.
-    pub(super) committed: BTreeSet<Work>,
-    /// The latest success of each work.
-    succeeded: BTreeMap<Work, Micros>,
-    /// The idempotency key and event time of each work, which no retry or move may change.
-    identities: BTreeMap<Work, String>,
-    /// The highest position that has succeeded, by recipient and key.
-    positions: BTreeMap<(String, String), u64>,
-}
-
-/// How a success relates to the earlier ones.
-#[derive(Debug, PartialEq)]
-enum Success {
-    First,
-    Repeat { earlier: Micros },
-    OutOfOrder { after: u64 },
-}
-
-impl std::fmt::Display for Work {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(out, "`{}` in `{}`", self.label, self.recipient)
-    }
-}
-
-impl Observations {
-    pub(super) fn of(&mut self, tenant: &str) -> &mut Tenant {
-        self.tenants.entry(tenant.into()).or_default()
-    }
-}
-
-impl Tenant {
-    /// Returns the work that has succeeded at least once.
-    pub(super) fn done(&self) -> BTreeSet<Work> {
-        self.succeeded.keys().cloned().collect()
-    }
-
-    fn succeed(&mut self, attempt: &Attempt, at: Micros) -> Success {
-        if let Some(earlier) = self.succeeded.insert(attempt.work.clone(), at) {
-            return Success::Repeat { earlier };
-        }
-        let Some((key, position)) = &attempt.position_in_key else { return Success::First };
-
-        let lane = (attempt.work.recipient.clone(), key.clone());
-        let highest = self.positions.entry(lane).or_default();
-        if *position < *highest {
-            return Success::OutOfOrder { after: *highest };
-        }
-        *highest = *position;
-        Success::First
-    }
-}
+use crate::world::observations::{Attempt, Success, Tenant, Work};
 
 /// Judges the line with which a worker starts an attempt, if that is for a load of the fleet.
 pub(super) fn start(world: &World, worker: Target, line: &Value) -> Option<Attempt> {

@@ -50,14 +50,10 @@ async fn keep_acting(world: Rc<World>, load: Load, mean_seconds: u32) {
     let mut random = Random::new(world.plan.seed, &load.to_string());
     while world.has_load.get() {
         if random.one_in(mean_seconds * 2) {
-            count(&world, &load.to_string(), &act(&world, load, &mut random).await);
+            world.journal.count_command(&load.to_string(), &act(&world, load, &mut random).await);
         }
         pause(500).await;
     }
-}
-
-pub(super) fn count(world: &World, name: &str, result: &Result) {
-    world.journal.count("commands", if result.is_ok() { name } else { "failed" }, 1);
 }
 
 async fn act(world: &World, load: Load, random: &mut Random) -> Result {

@@ -1,21 +1,19 @@
 //! Business transactions that record events, enqueue jobs and write to the watched and the adopted
 //! table.
 
-use std::cell::{Cell, RefCell};
-use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use postrider_checker::{Fact, Item, Micros, Outcome, now};
+use postrider_checker::{Fact, Item, Outcome, now};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
 use tokio_postgres::Client;
 
-use super::recipients::{BURST, LARGE, ORDERS, RARE, SKEWED, WATCHED};
-use crate::journal::{SECOND, Span};
-use crate::kinds::{Kind, Load, Target};
-use crate::postgres::{self, MAIN, rows, value};
+use super::writes::{connect, judge_failure, may_be_undone};
+use crate::kinds::Load;
+use crate::postgres::{MAIN, rows, value};
 use crate::random::Random;
+use crate::recipients::{BURST, LARGE, ORDERS, RARE, SKEWED, WATCHED};
 use crate::world::World;
 use crate::{Result, pause};
 
@@ -30,31 +28,6 @@ const NEWER_CHORE: &str = "newer";
 
 /// An item that is a row of the adopted table. Its event has the watched table's type.
 const OUTBOX_ROW: &str = "outbox";
-
-/// What the producers remember.
-#[derive(Default)]
-pub(crate) struct Ledger {
-    /// The counter for transaction numbers and positions. No restore sets it back.
-    last: Cell<u64>,
-    /// The transactions whose outcome is uncertain, each with whether a rewind may undo it. The
-    /// others got no answer to COMMIT.
-    in_doubt: RefCell<Vec<(u64, bool)>>,
-    /// Whether a rewind may already have taken the copy that it will return to.
-    pub(crate) is_rewinding: Cell<bool>,
-    /// The account of each event with skewed keys, by its id. Workers do not report keys.
-    skewed_accounts: RefCell<HashMap<String, u32>>,
-}
-
-impl Ledger {
-    /// Returns the account of an event with skewed keys.
-    pub(super) fn account_of(&self, event: &str) -> Option<u32> {
-        self.skewed_accounts.borrow().get(event).copied()
-    }
-
-    fn next(&self) -> u64 {
-        self.last.replace(self.last.get() + 1)
-    }
-}
 
 /// A planned transaction.
 struct Business {
@@ -166,56 +139,6 @@ pub(crate) async fn write_burst(world: &World) -> Result {
     }
 
     Ok(())
-}
-
-async fn connect(world: &World, database: &str) -> Result<Client> {
-    let port = world.process(Target::Producers).proxy.port;
-    postgres::connect(&world.postgres.url(database, "app", port, "producers").parse()?).await
-}
-
-/// Runs business writes on `client`, which it opens if necessary and closes after a failure.
-/// Returns the first value of the last row, or `None` after a failure.
-pub(super) async fn write_once(
-    world: &World,
-    client: &mut Option<Client>,
-    sql: &str,
-) -> Option<String> {
-    write_once_in(world, MAIN, client, sql).await
-}
-
-/// Repeats business writes in a database of the fleet until they have committed. They happen only
-/// once for each `name`, even if the answer to their commit is lost.
-pub(super) async fn write_surely(
-    world: &World,
-    database: &str,
-    client: &mut Option<Client>,
-    name: &str,
-    statements: &str,
-) {
-    let sql = format!("select torture.write_once('{name}', $sql${statements}$sql$)");
-    while write_once_in(world, database, client, &sql).await.is_none() {
-        pause(300).await;
-    }
-}
-
-/// Does what [`write_once`] does, in any database.
-pub(super) async fn write_once_in(
-    world: &World,
-    database: &str,
-    client: &mut Option<Client>,
-    sql: &str,
-) -> Option<String> {
-    let began = now();
-    if client.is_none() {
-        *client = connect(world, database).await.ok();
-    }
-
-    let written = value(client.as_ref()?, sql).await;
-    if let Err(error) = &written {
-        judge_failure(world, &**error, began);
-        *client = None;
-    }
-    written.ok()
 }
 
 fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Business {
@@ -377,30 +300,6 @@ async fn transact(world: &World, client: &Client, business: &Business) -> Result
     }
 
     Ok(result?)
-}
-
-/// Returns whether a failover or restore may undo what has committed between `began` and now.
-pub(super) fn may_be_undone(world: &World, began: Micros) -> bool {
-    world.ledger.is_rewinding.get()
-        || world.journal.faults_between(began, now()).iter().any(|fault| fault.kind.rewinds())
-}
-
-/// Reports a business write that the server refused, unless a fault of the server explains it.
-fn judge_failure(world: &World, error: &(dyn std::error::Error + 'static), began: Micros) {
-    world.journal.log("producers", &crate::describe(error));
-    let refusal = error.downcast_ref().and_then(tokio_postgres::Error::as_db_error);
-    let Some(refusal) = refusal.filter(|refusal| refusal.severity() == "ERROR") else { return };
-
-    // The queue is filled so fast that it can go from half to full during a transaction.
-    let fills =
-        |span: &Span| span.fault.kind == Kind::NotifyFull && span.began > began - 5 * SECOND;
-    let is_filling = world.journal.spans.borrow().iter().any(fills);
-    let faults = world.journal.faults_between(began, now());
-
-    if !is_filling && !faults.iter().any(|fault| fault.kind.changes_server()) {
-        let summary = format!("a business write failed: {}", refusal.message());
-        world.journal.find("business-write", summary, began, now(), Vec::new());
-    }
 }
 
 /// Decides doubtful transactions by their business rows, if the server may have reused transaction

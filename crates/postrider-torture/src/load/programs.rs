@@ -3,27 +3,19 @@
 //! A worker reports the start of each step with its input, and on every run each value that it is
 //! given. No fault excuses a wrong input or value. A step may only start again after a fault.
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use postrider_checker::{Micros, now};
+use postrider_checker::now;
 use serde_json::Value;
 use tokio_postgres::Client;
 
-use super::producers::write_once;
+use super::writes::write_once;
+use crate::names::PROGRAMS;
 use crate::postgres::rows;
 use crate::program::Program;
 use crate::random::Random;
 use crate::world::World;
 use crate::{Result, pause, values};
-
-/// The kind of the jobs.
-pub(super) const KIND: &str = "programs";
-
-/// The latest start of each step, by the number of its program and its name.
-#[derive(Default)]
-pub(crate) struct Starts(RefCell<BTreeMap<(u64, String), Micros>>);
 
 pub(super) async fn set_up(world: &World) -> Result {
     world.operate("types declare program.awaited").await?;
@@ -33,7 +25,7 @@ pub(super) async fn set_up(world: &World) -> Result {
 
 /// Starts one to five programs a second.
 pub(super) async fn keep_starting(world: Rc<World>) {
-    let mut random = Random::new(world.plan.seed, KIND);
+    let mut random = Random::new(world.plan.seed, PROGRAMS);
     let mut client = None;
     let gap_ms = 20_000 / world.plan.rate.clamp(20, 100);
 
@@ -113,7 +105,7 @@ pub(crate) async fn judge(world: &World, client: &Client) -> Result {
             continue;
         }
 
-        journal.count("effects", KIND, 1);
+        journal.count("effects", PROGRAMS, 1);
         judge_value(world, &program, &location, "output", &row[2]);
         judge_value(world, &program, &location, "progress", &row[3]);
         for name in program.inputs.keys() {

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use postrider_checker::{Delivery, Fact, Writer, now};
 use serde_json::{Value, json};
 
-use super::replays::{BACKFILLED, REPLAYED};
 use crate::kinds::Target;
+use crate::names::{BACKFILLED, REPLAYED};
 use crate::random::Random;
 use crate::world::World;
 use crate::{Result, http, pause};

@@ -9,15 +9,11 @@ use std::rc::Rc;
 use postrider_checker::{Action, Fact};
 use tokio_postgres::Client;
 
+use crate::names::{BACKFILLED, REPLAYED};
 use crate::postgres::rows;
 use crate::random::Random;
 use crate::world::World;
 use crate::{Result, pause};
-
-/// The subscription that gets replays, and their name in the history.
-pub(super) const REPLAYED: &str = "replayed";
-/// The subscription that is created during the load. Its backfill must give it all events.
-pub(super) const BACKFILLED: &str = "backfilled";
 
 pub(super) async fn keep_replaying(world: Rc<World>) {
     let mut random = Random::new(world.plan.seed, "replays");
@@ -33,7 +29,7 @@ pub(super) async fn keep_replaying(world: Rc<World>) {
             2..=5 => ("replays", replay(&world, &mut since, random.pick(&[3, 20, 1000])).await),
             _ => continue,
         };
-        super::operators::count(&world, name, &result);
+        world.journal.count_command(name, &result);
     }
 }
 

@@ -12,7 +12,7 @@ use postrider_checker::now;
 use tokio::task::JoinHandle;
 use tokio_postgres::Client;
 
-use super::producers::write_once;
+use super::writes::write_once;
 use crate::journal::SECOND;
 use crate::killer::Killer;
 use crate::postgres::rows;

@@ -5,8 +5,6 @@
 //! Each acknowledged webhook must be exactly one event with its body, and be handled exactly once.
 //! A SQL function handles them. Only a failover or restore excuses a missing one.
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use postrider_checker::now;
@@ -14,7 +12,7 @@ use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 use tokio_postgres::Client;
 
-use super::producers::may_be_undone;
+use super::writes::may_be_undone;
 use crate::journal::SECOND;
 use crate::kinds::Target;
 use crate::postgres::rows;
@@ -30,10 +28,6 @@ const GITHUB: &str = "github";
 /// The secret of both sources, and one that they do not know.
 const SECRET: &str = "whsec_dG9ydHVyZSBydW5zIGtlZXAgbm8gc2VjcmV0cy4uLi4=";
 const WRONG_SECRET: &str = "whsec_bm8gc291cmNlIGtub3dzIHRoaXMgc2VjcmV0Li4uLi4=";
-
-/// The ids of the acknowledged webhooks, each with whether a failover or restore may undo it.
-#[derive(Default)]
-pub(crate) struct Acknowledged(RefCell<BTreeMap<String, bool>>);
 
 /// What is wrong with a request.
 #[derive(Clone, Copy, Debug, PartialEq)]

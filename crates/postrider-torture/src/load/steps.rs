@@ -12,7 +12,7 @@ use std::rc::Rc;
 use postrider_checker::now;
 use tokio_postgres::Client;
 
-use super::producers::write_once;
+use super::writes::write_once;
 use crate::postgres::rows;
 use crate::random::Random;
 use crate::world::World;

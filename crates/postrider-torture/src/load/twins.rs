@@ -10,25 +10,16 @@ use postrider_checker::now;
 use serde_json::{Value, json};
 
 use crate::journal::SECOND;
+use crate::names::{
+    TWIN_CHANGED, TWIN_CHOSEN, TWIN_COUNTED, TWIN_JOBS, TWIN_JOINED, TWIN_ORDERED_JOBS, TWIN_WAITER,
+};
 use crate::random::Random;
 
-/// The type for an ordered subscription and for the endpoints.
-pub(super) const CHANGED: &str = "twin.changed";
-/// The type of the bursts that form batches.
-pub(super) const COUNTED: &str = "twin.counted";
-/// The type of the events with a chosen id.
-pub(super) const CHOSEN: &str = "twin.chosen";
-/// The type of a finished group's event.
-pub(super) const JOINED: &str = "twin.joined";
 /// Two types that jobs wait for, and that nobody subscribes to.
 const PAID: &str = "twin.paid";
 const PACKED: &str = "twin.packed";
-pub(super) const TYPES: [&str; 6] = [CHANGED, COUNTED, CHOSEN, JOINED, PAID, PACKED];
-
-pub(super) const JOBS: &str = "twin-jobs";
-pub(super) const ORDERED_JOBS: &str = "twin-jobs-ordered";
-/// The kind whose jobs wait for the types in their arguments, with a step after each.
-pub(super) const WAITER: &str = "twin-waiter";
+pub(super) const TYPES: [&str; 6] =
+    [TWIN_CHANGED, TWIN_COUNTED, TWIN_CHOSEN, TWIN_JOINED, PAID, PACKED];
 
 /// The placeholder for the tenant in statements.
 pub(super) const TENANT: &str = "TENANT";
@@ -59,11 +50,11 @@ impl History {
 
     /// Returns the statements of the next transaction.
     pub(super) fn next_transaction(&mut self) -> String {
-        self.plan_events(CHANGED, 1);
+        self.plan_events(TWIN_CHANGED, 1);
         match self.random.between(1, 10) {
             1 => {
                 let count = self.random.between(5, 25);
-                self.plan_events(COUNTED, count);
+                self.plan_events(TWIN_COUNTED, count);
             }
             2 | 3 => self.plan_ordered_jobs(),
             4 => self.plan_delayed_job(),
@@ -95,7 +86,7 @@ impl History {
         for _ in 0..self.random.between(1, 4) {
             let key = format!("account:{}", self.random.between(1, 2));
             let arguments = self.payload("job");
-            self.plan(0, &enqueue(ORDERED_JOBS, &arguments, json!({ "key": key })));
+            self.plan(0, &enqueue(TWIN_ORDERED_JOBS, &arguments, json!({ "key": key })));
         }
     }
 
@@ -103,7 +94,7 @@ impl History {
         let seconds = self.random.between(1, 5);
         let mut arguments = self.payload("delayed job");
         arguments["not_before"] = (now() + i64::from(seconds) * SECOND).into();
-        self.plan(0, &enqueue(JOBS, &arguments, json!({ "delay": format!("{seconds} s") })));
+        self.plan(0, &enqueue(TWIN_JOBS, &arguments, json!({ "delay": format!("{seconds} s") })));
     }
 
     /// Enqueues a unique job three times. Only the first may run, and the labels tell them apart.
@@ -117,7 +108,7 @@ impl History {
         for call in 1..=3 {
             let label = format!("call {call} for unique job {invoice}");
             let arguments = json!({ "label": label, "invoice": invoice });
-            self.plan(after, &enqueue(JOBS, &arguments, options.clone()));
+            self.plan(after, &enqueue(TWIN_JOBS, &arguments, options.clone()));
             after += self.random.between(1, SPREAD / 2);
         }
     }
@@ -129,7 +120,7 @@ impl History {
         let id =
             format!(", id => overlay(md5('{TENANT} {}') placing '4' from 13)::uuid", self.last);
 
-        let statement = record(CHOSEN, "account:1", &data, &id);
+        let statement = record(TWIN_CHOSEN, "account:1", &data, &id);
         self.plan(0, &statement);
         self.plan_later(&statement);
     }
@@ -137,9 +128,9 @@ impl History {
     /// A job waits for two instalments, a parcel and a group, each of which may come before it.
     fn plan_order(&mut self) {
         let order = format!("order:{}", self.number());
-        let waits = [PAID, "*.paid", PACKED, JOINED];
-        let arguments = json!({ "subject": order, "waits": waits, "child": JOBS });
-        self.plan_later(&enqueue(WAITER, &arguments, json!({})));
+        let waits = [PAID, "*.paid", PACKED, TWIN_JOINED];
+        let arguments = json!({ "subject": order, "waits": waits, "child": TWIN_JOBS });
+        self.plan_later(&enqueue(TWIN_WAITER, &arguments, json!({})));
 
         for event_type in [PAID, PAID, PACKED] {
             let data = self.payload("awaited event");
@@ -150,12 +141,15 @@ impl History {
         for _ in 0..self.random.between(1, 3) {
             let delay = format!("{} s", self.random.between(0, 2));
             let arguments = self.payload("member");
-            self.plan(after, &enqueue(JOBS, &arguments, json!({ "group": order, "delay": delay })));
+            self.plan(
+                after,
+                &enqueue(TWIN_JOBS, &arguments, json!({ "group": order, "delay": delay })),
+            );
             after += self.random.between(0, SPREAD / 3);
         }
         self.plan(
             after,
-            &format!("select postrider.close_group('{order}', '{JOINED}', '{TENANT}');"),
+            &format!("select postrider.close_group('{order}', '{TWIN_JOINED}', '{TENANT}');"),
         );
     }
 

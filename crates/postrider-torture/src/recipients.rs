@@ -1,36 +1,33 @@
-//! The subscriptions, job kinds and endpoints of each load, and what is promised to them.
+//! The subscriptions, job kinds and endpoints of each load.
 //!
 //! Flags have the spelling that every release accepts. Pipelined recipients are left out unless
 //! every program knows that setting.
 
-use postrider_checker::{Fact, Limit, Per};
-
-use super::neighbours::{GUILTY, HEALTHY};
-use super::replays::{BACKFILLED, REPLAYED};
-use super::{fleet, programs, twins};
-use crate::Result;
 use crate::kinds::Load;
 use crate::machine::Machine;
+use crate::names::{
+    BACKFILLED, FLEET_JOBS, FLEET_SENT, GUILTY, HEALTHY, PROGRAMS, REPLAYED, TWIN_CHANGED,
+    TWIN_CHOSEN, TWIN_COUNTED, TWIN_JOBS, TWIN_JOINED, TWIN_ORDERED_JOBS, TWIN_WAITER,
+};
 use crate::plan::Plan;
-use crate::world::World;
 
 const PLACED: &str = "order.placed";
 const PAID: &str = "order.paid";
 const SHIPPED: &str = "order.shipped";
 /// The types that share the plan's rate.
-pub(super) const ORDERS: [&str; 3] = [PLACED, PAID, SHIPPED];
+pub(crate) const ORDERS: [&str; 3] = [PLACED, PAID, SHIPPED];
 /// The type for slow recipients: about one event per second at any rate.
-pub(super) const RARE: &str = "report.due";
+pub(crate) const RARE: &str = "report.due";
 /// The type of large events.
-pub(super) const LARGE: &str = "file.uploaded";
+pub(crate) const LARGE: &str = "file.uploaded";
 /// The type of the watched table's events.
-pub(super) const WATCHED: &str = "account.changed";
+pub(crate) const WATCHED: &str = "account.changed";
 /// The type of the bursts that form batches.
-pub(super) const BURST: &str = "stock.counted";
+pub(crate) const BURST: &str = "stock.counted";
 /// The type of the bursts that form runs: a third of its events have one key.
-pub(super) const SKEWED: &str = "price.quoted";
+pub(crate) const SKEWED: &str = "price.quoted";
 /// All types.
-pub(super) const TYPES: [&str; 8] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED, BURST, SKEWED];
+pub(crate) const TYPES: [&str; 8] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED, BURST, SKEWED];
 
 /// The load, name, types and flags of each recipient. One without types is a job kind.
 const RECIPIENTS: [(Load, &str, &[&str], &str); 52] = [
@@ -74,32 +71,29 @@ const RECIPIENTS: [(Load, &str, &[&str], &str); 52] = [
         &[SKEWED],
         "--pipelined --batch 25 --queue transactions",
     ),
-    (Load::Programs, programs::KIND, &[], "--max-attempts 1000 --queue programs"),
+    (Load::Programs, PROGRAMS, &[], "--max-attempts 1000 --queue programs"),
     (Load::Neighbours, HEALTHY, &[], "--max-attempts 1 --timeout-ms 10000"),
     (Load::Neighbours, GUILTY, &[], "--timeout-ms 2000"),
     (Load::Logins, "endpoint:3", &[PAID], "--tenant t0 --at-once 4 --oauth-client-id shop"),
     (Load::Logins, "endpoint:4", &[PAID], "--tenant t1 --at-once 2 --oauth-client-id mill"),
-    (Load::Moves, "twin-plain", &[twins::CHOSEN, twins::JOINED], ""),
-    (Load::Moves, "twin-ordered", &[twins::CHANGED], "--in-order block"),
-    (Load::Moves, "twin-batched", &[twins::COUNTED], "--batch 10"),
-    (Load::Moves, "batch-handler-twin", &[twins::COUNTED], "--batch 8 --in-order block"),
-    (Load::Moves, "twin-pipelined", &[twins::COUNTED], "--pipelined"),
-    (Load::Moves, "batch-handler-twin-pipelined", &[twins::COUNTED], "--pipelined --batch 8"),
-    (Load::Moves, twins::JOBS, &[], "--lanes tenant --running 4"),
-    (Load::Moves, twins::ORDERED_JOBS, &[], "--in-order block"),
-    (Load::Moves, twins::WAITER, &[], "--max-attempts 1000"),
-    (Load::Fleet, "fleet-ordered", &[fleet::SENT], "--in-order block"),
-    (Load::Fleet, "fleet-transactional", &[fleet::SENT], "--queue transactions"),
-    (Load::Fleet, fleet::JOBS, &[], ""),
+    (Load::Moves, "twin-plain", &[TWIN_CHOSEN, TWIN_JOINED], ""),
+    (Load::Moves, "twin-ordered", &[TWIN_CHANGED], "--in-order block"),
+    (Load::Moves, "twin-batched", &[TWIN_COUNTED], "--batch 10"),
+    (Load::Moves, "batch-handler-twin", &[TWIN_COUNTED], "--batch 8 --in-order block"),
+    (Load::Moves, "twin-pipelined", &[TWIN_COUNTED], "--pipelined"),
+    (Load::Moves, "batch-handler-twin-pipelined", &[TWIN_COUNTED], "--pipelined --batch 8"),
+    (Load::Moves, TWIN_JOBS, &[], "--lanes tenant --running 4"),
+    (Load::Moves, TWIN_ORDERED_JOBS, &[], "--in-order block"),
+    (Load::Moves, TWIN_WAITER, &[], "--max-attempts 1000"),
+    (Load::Fleet, "fleet-ordered", &[FLEET_SENT], "--in-order block"),
+    (Load::Fleet, "fleet-transactional", &[FLEET_SENT], "--queue transactions"),
+    (Load::Fleet, FLEET_JOBS, &[], ""),
 ];
 
 /// The recipients that handle only a few jobs at once. Above [`SLOW_RATE_MAX`] they get the rare
 /// events instead of their own, or their backlog would take hours to drain.
 const SLOW: [&str; 5] = ["transactional", "endpoint:1", "endpoint:3", "endpoint:4", "function"];
 const SLOW_RATE_MAX: u32 = 200;
-
-/// The limit of the queue that handlers and pull clients share.
-const NARROW_MAX: u32 = 4;
 
 /// A subscription, job kind or endpoint.
 pub(crate) struct Recipient {
@@ -151,7 +145,7 @@ pub(crate) fn of(plan: &Plan, machine: &Machine) -> Vec<Recipient> {
 
 impl Recipient {
     /// Returns the flags that declare the recipient.
-    pub(super) fn flags(&self) -> String {
+    pub(crate) fn flags(&self) -> String {
         let mut flags = self.flags.to_owned();
         flags.extend(self.types.iter().flat_map(|name| [" --type ", name]));
 
@@ -171,75 +165,40 @@ impl Recipient {
     }
 
     /// Returns whether the checker judges the recipient's work by the history.
-    fn is_in_history(&self) -> bool {
+    pub(crate) fn is_in_history(&self) -> bool {
         !self.load.tests_handlers() && !self.load.needs_fleet()
     }
 
     /// Returns whether each key's work must be done in order.
-    pub(super) fn is_ordered(&self) -> bool {
+    pub(crate) fn is_ordered(&self) -> bool {
         self.flag("--in-order").is_some() || self.is_pipelined()
     }
 
-    pub(super) fn is_pipelined(&self) -> bool {
+    pub(crate) fn is_pipelined(&self) -> bool {
         self.flags.contains("--pipelined")
     }
 
-    pub(super) fn runs_in_workers(&self) -> bool {
+    pub(crate) fn coalesces(&self) -> bool {
+        self.flags.contains("--coalesce")
+    }
+
+    pub(crate) fn runs_in_workers(&self) -> bool {
         self.load.needs_workers() && self.flag("--sink").is_none()
     }
 
-    pub(super) fn is_transactional(&self) -> bool {
+    pub(crate) fn is_transactional(&self) -> bool {
         self.name.ends_with("transactional")
     }
 
-    pub(super) fn has_batch_handler(&self) -> bool {
+    pub(crate) fn has_batch_handler(&self) -> bool {
         self.name.starts_with("batch-handler")
     }
 
-    pub(super) fn wants(&self, event_type: &str, tenant: &str) -> bool {
+    pub(crate) fn wants(&self, event_type: &str, tenant: &str) -> bool {
         self.types.contains(&event_type) && self.flag("--tenant").is_none_or(|own| own == tenant)
     }
 
-    pub(super) fn flag(&self, name: &str) -> Option<&str> {
+    pub(crate) fn flag(&self, name: &str) -> Option<&str> {
         self.flags.split(' ').skip_while(|word| *word != name).nth(1)
     }
-}
-
-/// Limits the shared queue, and tells the checker what the flags promise.
-pub(super) async fn record_promises(world: &World) -> Result {
-    let mut narrow = Limit { running_max: Some(NARROW_MAX), ..Limit::default() };
-
-    for recipient in world.recipients.iter().filter(|recipient| recipient.is_in_history()) {
-        let name = &recipient.name;
-        world.journal.record(Fact::Recipient(postrider_checker::Recipient {
-            name: name.clone(),
-            ordered: recipient.is_ordered(),
-            pipelined: recipient.is_pipelined(),
-            coalesces: recipient.flags.contains("--coalesce"),
-            exactly_once: recipient.is_transactional() || recipient.load == Load::Sql,
-            other_producers: recipient.load == Load::Schedules,
-        }));
-
-        if let Some(running) = recipient.flag("--running").or(recipient.flag("--at-once")) {
-            let rate = recipient.flag("--rate").and_then(|rate| rate.strip_suffix("/1s"));
-            let is_per_tenant = recipient.flag("--lanes") == Some("tenant");
-            world.journal.record(Fact::Limit(Limit {
-                recipients: vec![name.clone()],
-                per: if is_per_tenant { Per::Tenant } else { Per::All },
-                running_max: Some(running.parse()?),
-                rate: rate.map(str::parse).transpose()?.map(|starts| (starts, 1000)),
-            }));
-        }
-
-        if recipient.flag("--queue") == Some("narrow") {
-            narrow.recipients.push(name.clone());
-        }
-    }
-
-    if !narrow.recipients.is_empty() {
-        world.operate(&format!("queues limit narrow --running {NARROW_MAX}")).await?;
-        world.journal.record(Fact::Limit(narrow));
-    }
-
-    Ok(())
 }
