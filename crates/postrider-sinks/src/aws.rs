@@ -44,11 +44,11 @@ pub(crate) trait Api: Send + Sync + 'static {
     const SERVICE: &str;
     /// The name of the service in messages.
     const TITLE: &str;
-    /// The setting that holds the ARN. Its name is the word for a destination.
+    /// The setting that has the ARN. Its name is the word for a destination.
     const DESTINATION: Setting;
     /// The maximum length of a destination's name.
     const NAME_BYTES_MAX: usize;
-    /// The total size of messages that a request can hold by default.
+    /// The total size of messages that a request can contain by default.
     const REQUEST_BYTES_MAX: usize;
     /// The environment variable that replaces the default endpoint.
     const ENDPOINT_VARIABLE: &str;

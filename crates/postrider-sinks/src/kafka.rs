@@ -4,7 +4,7 @@
 //! is idempotent, so its internal retries neither duplicate nor reorder records. Events for a
 //! missing or unavailable topic are retried. An oversized record is discarded without affecting the
 //! rest of its batch.
-//! `runs` explains how a pipelined subscription sends many records of a key at once.
+//! `series` explains how a pipelined subscription sends many records of a key at once.
 
 mod clients;
 mod compaction;
@@ -18,7 +18,7 @@ mod partitions;
 mod record_key;
 mod records;
 mod replicas;
-mod runs;
+mod series;
 pub(crate) mod server;
 mod sink;
 mod token;

@@ -20,7 +20,7 @@ const GROUP_BYTES_MAX: usize = 128;
 const DATA_TYPE: &str = "String";
 /// The attribute that marks a body in Base64.
 const ENCODING: &str = "content-transfer-encoding";
-/// The attribute that holds all attributes and headers that are not in [`SEPARATE`].
+/// The attribute that contains all attributes and headers that are not in [`SEPARATE`].
 const OTHERS: &str = "postrider-attributes";
 /// The attributes that are sent separately. With [`OTHERS`], they are the ten allowed.
 const SEPARATE: [&str; 9] = [

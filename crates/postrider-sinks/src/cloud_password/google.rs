@@ -46,7 +46,7 @@ async fn narrow(context: &Context, asked: Option<Asked>) -> Result<Option<String
     }
 }
 
-/// Asks for the login scope alone, if the credential file holds a user's login.
+/// Asks for the login scope alone, if the credential file contains a user's login.
 fn of_user(source: &'static str, text: &str) -> Option<Asked> {
     let file: Value = serde_json::from_str(text).ok()?;
     if file["type"] != "authorized_user" {

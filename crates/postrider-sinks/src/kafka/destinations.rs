@@ -1,6 +1,6 @@
 //! Finds the topics and partitions that take no records, although the cluster is up.
 //!
-//! The producer holds a record for such a destination for seconds, and the whole sink waits with
+//! The producer keeps a record for such a destination for seconds, and the whole sink waits with
 //! it. So a topic that has had a fault is looked up before each batch, until it is well again.
 //! Only its name is remembered, so no event is refused once a leader or a replica is back.
 

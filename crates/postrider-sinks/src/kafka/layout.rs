@@ -42,7 +42,7 @@ enum Form {
     Debezium(Converters),
 }
 
-/// What a record holds.
+/// What a record contains.
 pub(super) struct Content<'a> {
     pub(super) key: Option<Cow<'a, [u8]>>,
     pub(super) headers: OwnedHeaders,
@@ -59,7 +59,7 @@ impl Layout {
             return Err(Invalid::new(TOMBSTONES.name, problem));
         }
 
-        // A tombstone cannot hold a document, so its attributes are always headers.
+        // A tombstone cannot contain a document, so its attributes are always headers.
         let usual = Envelope::of(settings)?;
         let of_tombstones = match settings.text(FORMAT_SETTING.name) {
             "structured" => Envelope::new(Format::Binary, settings.text(SOURCE_SETTING.name))?,

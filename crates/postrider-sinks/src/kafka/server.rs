@@ -82,7 +82,7 @@ pub(super) fn uses_tls(brokers: &[BrokerUrl]) -> bool {
 
 /// Makes the client present a certificate.
 pub(super) fn present(config: &mut ClientConfig, loaded: &Loaded) {
-    // The file may hold the key too.
+    // The file may contain the key too.
     let chain = CertificateDer::pem_slice_iter(loaded.certificate.as_bytes()).flatten();
     config.set("ssl.certificate.pem", chain.map(|der| pem(&der)).collect::<String>());
     config.set("ssl.key.pem", &*loaded.key);

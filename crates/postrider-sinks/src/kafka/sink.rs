@@ -3,7 +3,7 @@
 //! If no broker is reachable, every record times out, which counts as an outage. After a failed or
 //! cancelled batch the client is dropped, so that no queued record is sent later out of order and
 //! the producer's state on the broker is reset. A missing topic, or a partition without a leader or
-//! enough replicas, is no outage, and `faults` keeps it from holding up the other records.
+//! enough replicas, is no outage, and `faults` keeps it from delaying the other records.
 //!
 //! An oversized record costs the others at most one resend. That goes through a second client,
 //! because the first would group the record with those of concurrent batches again. A client whose
@@ -31,7 +31,7 @@ use super::records::{KafkaClient, Report, UNPROVEN};
 use super::{RECORD_BYTES_MAX, server, topic};
 use faults::Awaited;
 
-/// A batch of runs takes two round trips however long it is, so it is longer than others.
+/// A batch of series takes two round trips however long it is, so it is longer than others.
 const RUNS_BATCH_MAX: usize = 2_000;
 const NO_OFFSET: &str = "Kafka gave a record no offset, so it may not be stored, and is sent again";
 const WITHDRAWN: &str = "the record was taken back with those for a topic that takes none";
@@ -346,7 +346,7 @@ impl Sink for Kafka {
         batch: &'a [Outgoing],
         answers: &'a Answers,
     ) -> BoxFuture<'a, ()> {
-        Box::pin(self.publish_runs(batch, answers))
+        Box::pin(self.publish_series(batch, answers))
     }
 
     fn unchecked(&self) -> Option<&'static str> {

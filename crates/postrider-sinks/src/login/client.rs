@@ -1,7 +1,7 @@
 //! The HTTP client for cloud services and for the sources of credentials.
 //!
 //! It sends a request once, follows no redirects and uses no proxy. The client for webhooks cannot
-//! serve here, because it refuses the metadata addresses that hold a machine's credentials.
+//! serve here, because it refuses the metadata addresses that serve a machine's credentials.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Keeps a subject whose messages get no answer from holding up a batch.
+//! Keeps a subject whose messages get no answer from delaying a batch.
 //!
 //! The server says that a subject has no stream only if it has no subscriber either. It says
 //! nothing if the stream has no leader, or if the login may not publish to the subject. So silence

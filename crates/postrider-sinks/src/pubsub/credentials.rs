@@ -2,7 +2,7 @@
 //! order of Application Default Credentials.
 //!
 //! The first source that is configured decides, and if it fails, that is the error. The settings
-//! may hold only a service account's key: other kinds of credential files name files to read and
+//! may have only a service account's key: other kinds of credential files name files to read and
 //! programs to run, so only the machine may supply those.
 
 use std::io::ErrorKind;

@@ -119,7 +119,7 @@ impl Redis {
         Err(format!("too few replicas: `replicas_needed` is {needed}, but {problem}"))
     }
 
-    /// Returns whether an error leaves the sink's other streams usable: the stream's key holds
+    /// Returns whether an error leaves the sink's other streams usable: the stream's key has
     /// another type, or the user's permissions do not cover it.
     fn concerns_one_stream(&self, error: &RedisError) -> bool {
         match error.code() {

@@ -31,7 +31,7 @@ fn a_separate_password_needs_a_user_without_one() {
 }
 
 #[test]
-fn event_hubs_gets_no_runs() {
+fn event_hubs_gets_no_series() {
     for (url, takes_runs) in [
         ("kafkas://shop.servicebus.example:9093", false),
         ("kafkas://$ConnectionString:s3cret@127.0.0.1:1", false),

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use crate::engine::{Outbox, eager};
 use crate::kafka_broker::{PASSWORD, Topic};
-use crate::support::{TIMEOUT, answers, answers_to_runs, keyed, kinds, numbered, outgoing, with};
+use crate::support::{TIMEOUT, answers, answers_to_series, keyed, kinds, numbered, outgoing, with};
 
 const CUSTOMERS: &str = "create table public.customers (id int primary key, shop text not null)";
 
@@ -91,7 +91,7 @@ async fn a_run_stops_at_a_refused_record_although_its_records_go_to_several_part
         let mut batch = numbered(12);
         batch[2] = outgoing(3, &format!("{:?}", "x".repeat(30_000)));
 
-        let answers = answers_to_runs(&*sink.unwrap(), &batch).await;
+        let answers = answers_to_series(&*sink.unwrap(), &batch).await;
         assert_eq!(kinds(&answers)[..4], ["done", "done", "discard", "None"]);
         assert_eq!(topic.java("read", json!({})).await.unwrap().as_array().unwrap().len(), 2);
     }
@@ -101,7 +101,7 @@ async fn a_run_stops_at_a_refused_record_although_its_records_go_to_several_part
 async fn each_record_of_a_run_goes_to_the_partition_of_its_own_key() {
     let topic = Topic::with_partitions(4).await;
     let sink = kafka().open(&with(&topic.plain_settings(), &[("record_key", "{subject}")]));
-    assert_eq!(answers_to_runs(&*sink.unwrap(), &numbered(8)).await, ["done"; 8]);
+    assert_eq!(answers_to_series(&*sink.unwrap(), &numbered(8)).await, ["done"; 8]);
 
     let records = topic.records().await;
     let keys = Vec::from_iter(records.iter().map(|record| &record.key));

@@ -14,7 +14,7 @@ use crate::kafka_broker::Topic;
 use crate::kafka_cluster;
 use crate::kafka_gateway::advertised_proxy;
 use crate::server::Server;
-use crate::support::{TIMEOUT, answers, answers_to_runs, keyed, with};
+use crate::support::{TIMEOUT, answers, answers_to_series, keyed, with};
 
 /// Keys for the partitions 0 and 1 of a topic that has two.
 const KEYS: [&str; 2] = ["a", "d"];
@@ -41,18 +41,19 @@ async fn a_partition_without_a_leader_is_no_outage_and_gets_no_record_late() {
     let url = format!("kafka://{}", cluster.bootstrap_servers());
     let settings = [("url", url.as_str()), ("topic", "orders"), ("timeout_ms", "60000")];
     let [plain, pipelined] = [(); 2].map(|()| kafka().open(&Settings::from(settings)).unwrap());
-    let runs = keyed(&KEYS.repeat(2));
+    let series = keyed(&KEYS.repeat(2));
 
     // The first batch finds the fault, and the second knows it.
     for _ in 0..2 {
-        let found = tokio::join!(answers(&*plain, &runs[..2]), answers_to_runs(&*pipelined, &runs));
+        let found =
+            tokio::join!(answers(&*plain, &series[..2]), answers_to_series(&*pipelined, &series));
         assert_eq!(found.0, ["done", NO_LEADER]);
         assert_eq!(found.1, ["done", NO_LEADER, "done", "None"]);
     }
 
     cluster.partition_leader("orders", 1, Some(1)).unwrap();
-    assert_eq!(answers(&*plain, &runs[..2]).await, ["done"; 2]);
-    assert_eq!(answers_to_runs(&*pipelined, &runs).await, ["done"; 4]);
+    assert_eq!(answers(&*plain, &series[..2]).await, ["done"; 2]);
+    assert_eq!(answers_to_series(&*pipelined, &series).await, ["done"; 4]);
 
     let mut config = ClientConfig::new();
     config.set("bootstrap.servers", cluster.bootstrap_servers());
@@ -72,10 +73,10 @@ async fn the_runs_for_a_missing_topic_do_not_cost_each_batch_a_new_client() {
     let error = format!("unreachable: the topic `{}` does not exist", missing.name);
     let expected = [&error, "done", "None", "done"];
 
-    assert_eq!(answers_to_runs(&*sink, &batch).await, expected);
+    assert_eq!(answers_to_series(&*sink, &batch).await, expected);
     let before = proxy.accepted();
     for _ in 0..10 {
-        assert_eq!(answers_to_runs(&*sink, &batch).await, expected);
+        assert_eq!(answers_to_series(&*sink, &batch).await, expected);
     }
     assert!(proxy.accepted() - before < 10, "{before}, then {}", proxy.accepted());
 
@@ -124,8 +125,8 @@ async fn only_the_partitions_that_need_a_dead_broker_wait_until_that_returns() {
     nodes[1].end("KILL");
     until_answered(&*sink, &batch, &["done", NO_LEADER]).await;
     until_answered(&*copied, &batch, &["done", TOO_FEW]).await;
-    let runs = keyed(&KEYS.repeat(2));
-    assert_eq!(answers_to_runs(&*copied, &runs).await, ["done", TOO_FEW, "done", "None"]);
+    let series = keyed(&KEYS.repeat(2));
+    assert_eq!(answers_to_series(&*copied, &series).await, ["done", TOO_FEW, "done", "None"]);
 
     nodes[1].start_again().await;
     until_answered(&*sink, &batch, &["done"; 2]).await;

@@ -10,7 +10,7 @@ use rdkafka::producer::DefaultProducerContext;
 use rdkafka::types::{RDKafkaApiKey, RDKafkaRespErr};
 use rdkafka::{ClientConfig, Message as _, Offset, TopicPartitionList};
 
-use crate::support::{TIMEOUT, answers_to_runs, deliver, numbered, unreached};
+use crate::support::{TIMEOUT, answers_to_series, deliver, numbered, unreached};
 
 /// Starts a cluster that creates topics on first use, and a sink for the topic `orders`.
 fn start() -> (MockCluster<'static, DefaultProducerContext>, Arc<dyn Sink>) {
@@ -81,7 +81,7 @@ async fn a_run_does_not_wait_for_each_acknowledgement() {
     cluster.broker_round_trip_time(1, round_trip).unwrap();
 
     let began = Instant::now();
-    assert_eq!(answers_to_runs(&*sink, &numbered(500)).await, vec!["done"; 500]);
+    assert_eq!(answers_to_series(&*sink, &numbered(500)).await, vec!["done"; 500]);
     assert!(began.elapsed() < round_trip * 250, "{:?}", began.elapsed());
 }
 

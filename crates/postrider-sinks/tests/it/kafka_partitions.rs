@@ -12,7 +12,7 @@ use rdkafka::client::DefaultClientContext;
 use serde_json::json;
 
 use crate::kafka_broker::Topic;
-use crate::support::{TIMEOUT, answers, answers_to_runs, outgoing};
+use crate::support::{TIMEOUT, answers, answers_to_series, outgoing};
 
 const KEYS: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 
@@ -30,7 +30,7 @@ impl Sender {
     /// Sends `count` events of each key. Several go through another producer than one does.
     async fn send(&mut self, count: usize) {
         let batch = self.batch(count);
-        assert_eq!(answers_to_runs(&*self.sink, &batch).await, vec!["done"; batch.len()]);
+        assert_eq!(answers_to_series(&*self.sink, &batch).await, vec!["done"; batch.len()]);
     }
 
     fn batch(&mut self, count: usize) -> Vec<Outgoing> {

@@ -24,7 +24,7 @@ mod kafka_logins;
 mod kafka_mock;
 mod kafka_partitions;
 mod kafka_refusals;
-mod kafka_runs;
+mod kafka_series;
 mod kafka_tokens;
 mod machine;
 mod mock;

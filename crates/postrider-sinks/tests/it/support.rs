@@ -99,8 +99,8 @@ pub(crate) async fn answers(sink: &dyn Sink, batch: &[Outgoing]) -> Vec<String> 
     words(&answers)
 }
 
-/// Like [`answers`], for the runs of a pipelined subscription. A held-back event has `None`.
-pub(crate) async fn answers_to_runs(sink: &dyn Sink, batch: &[Outgoing]) -> Vec<String> {
+/// Like [`answers`], for the series of a pipelined subscription. A held-back event has `None`.
+pub(crate) async fn answers_to_series(sink: &dyn Sink, batch: &[Outgoing]) -> Vec<String> {
     let answers = Answers::new(batch.len());
     let delivery = sink.deliver_runs(batch, &answers);
     tokio::time::timeout(TIMEOUT, delivery).await.expect("the sink returns");

@@ -1,4 +1,4 @@
-//! Keeps a faulty topic or partition from holding up a batch.
+//! Keeps a faulty topic or partition from delaying a batch.
 //!
 //! An event for a known fault is not sent. A new fault shows as silence, and its records are then
 //! taken back from the client. Their events get a result only once the client has reported them,

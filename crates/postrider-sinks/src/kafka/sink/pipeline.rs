@@ -1,4 +1,4 @@
-//! Sends the runs of a pipelined subscription, in the rounds that `runs` allows.
+//! Sends the series of a pipelined subscription, in the rounds that `series` allows.
 
 use postrider_core::{Answers, Event, Outcome, Outgoing};
 use rdkafka::error::RDKafkaErrorCode;
@@ -8,22 +8,22 @@ use tokio::sync::mpsc;
 use super::faults::{Awaited, Faults, PURGE_INTERVAL};
 use super::{InFlight, Kafka, explain};
 use crate::kafka::records::{KafkaClient, Report};
-use crate::kafka::runs::{Place, Run, Stretch};
+use crate::kafka::series::{Place, Series, Stretch};
 use crate::kafka::topic;
 
 impl Kafka {
     /// Sends a batch that may have a key many times. Events behind a refused one get no result.
-    pub(super) async fn publish_runs(&self, batch: &[Outgoing], answers: &Answers) {
-        let mut runs = Run::all_of(batch, |outgoing| self.place(&outgoing.event));
+    pub(super) async fn publish_series(&self, batch: &[Outgoing], answers: &Answers) {
+        let mut all_series = Series::all_of(batch, |outgoing| self.place(&outgoing.event));
         let mut faults = self.known_faults(batch).await;
 
-        let needs_gapless = self.refuses_gaps && runs.len() < batch.len();
+        let needs_gapless = self.refuses_gaps && all_series.len() < batch.len();
         if needs_gapless
-            && self.publish_stretches(batch, &mut runs, &mut faults, answers).await.is_none()
+            && self.publish_stretches(batch, &mut all_series, &mut faults, answers).await.is_none()
         {
             return;
         }
-        self.publish_rest(batch, &mut runs, &faults, answers).await;
+        self.publish_rest(batch, &mut all_series, &faults, answers).await;
     }
 
     /// Returns where an event's record goes, or `None` if it needs none.
@@ -37,13 +37,13 @@ impl Kafka {
         Some((self.topic.render(event, topic::ESCAPE), key))
     }
 
-    /// Sends the runs through the gapless client, as far as nothing is refused, and gives a result
+    /// Sends all series with the gapless client, as far as nothing is refused, and gives a result
     /// only to the stored events and to those with a known fault. Adds the faults that it finds.
     /// Returns `None` after an outage, which it reports for the whole batch.
     async fn publish_stretches(
         &self,
         batch: &[Outgoing],
-        runs: &mut [Run],
+        all_series: &mut [Series],
         faults: &mut Faults,
         answers: &Answers,
     ) -> Option<()> {
@@ -55,11 +55,11 @@ impl Kafka {
         let mut stored_in = vec![None; batch.len()];
         let mut is_reusable = true;
         while !is_stopped(kafka) {
-            for run in &mut *runs {
-                run.pass_needless(answers);
-                run.stop_at_fault(faults, answers);
+            for series in &mut *all_series {
+                series.pass_needless(answers);
+                series.stop_at_fault(faults, answers);
             }
-            let stretches: Vec<_> = runs.iter().map(Run::stretch).collect();
+            let stretches: Vec<_> = all_series.iter().map(Series::stretch).collect();
             if stretches.iter().all(|stretch| stretch.indexes.is_empty()) {
                 break;
             }
@@ -85,8 +85,8 @@ impl Kafka {
                 return None;
             }
 
-            for run in &mut *runs {
-                run.end_stretch(&stored_in);
+            for series in &mut *all_series {
+                series.end_stretch(&stored_in);
             }
 
             if !awaited.withdrawn.is_empty() {
@@ -126,21 +126,21 @@ impl Kafka {
         awaited
     }
 
-    /// Sends what remains of the runs, with one event of each at a time.
+    /// Sends what remains of the series, with one event of each at a time.
     async fn publish_rest(
         &self,
         batch: &[Outgoing],
-        runs: &mut [Run],
+        all_series: &mut [Series],
         faults: &Faults,
         answers: &Answers,
     ) {
         let mut is_stored = vec![false; batch.len()];
         loop {
-            for run in &mut *runs {
-                run.pass_needless(answers);
-                run.stop_at_fault(faults, answers);
+            for series in &mut *all_series {
+                series.pass_needless(answers);
+                series.stop_at_fault(faults, answers);
             }
-            let firsts: Vec<usize> = runs.iter().filter_map(Run::first).collect();
+            let firsts: Vec<usize> = all_series.iter().filter_map(Series::first).collect();
             if firsts.is_empty() {
                 return;
             }
@@ -150,8 +150,8 @@ impl Kafka {
             for index in stored {
                 is_stored[index] = true;
             }
-            for run in &mut *runs {
-                run.end_first(&is_stored);
+            for series in &mut *all_series {
+                series.end_first(&is_stored);
             }
         }
     }

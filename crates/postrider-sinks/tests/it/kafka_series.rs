@@ -1,4 +1,4 @@
-//! Runs of a key on Apache Kafka: nothing is stored after a refused record of its tenant and key.
+//! Series of a key on Apache Kafka: nothing is stored after a refused record of its tenant and key.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use serde_json::json;
 use crate::engine::{Outbox, eager, skewed_key};
 use crate::kafka_broker::Topic;
 use crate::kafka_gateway::advertised_proxy;
-use crate::support::{answers_to_runs, kinds, numbered, outgoing, with};
+use crate::support::{answers_to_series, kinds, numbered, outgoing, with};
 
 type ByKey = BTreeMap<String, Vec<i64>>;
 
@@ -61,7 +61,7 @@ async fn a_refused_record_holds_back_only_the_rest_of_its_key() {
             let topic = narrow_topic(2).await;
             let sink = kafka().open(&with(&topic.plain_settings(), &[("record_bytes_max", limit)]));
 
-            let found = answers_to_runs(&*sink.unwrap(), &skewed(80, refused)).await;
+            let found = answers_to_series(&*sink.unwrap(), &skewed(80, refused)).await;
 
             let expected = (1..=80).map(|n| match n {
                 _ if refused.contains(&n) => "discard",
@@ -77,7 +77,7 @@ async fn a_refused_record_holds_back_only_the_rest_of_its_key() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_run_that_is_too_large_only_as_a_whole_arrives_once_and_in_order() {
+async fn a_series_that_is_too_large_only_as_a_whole_arrives_once_and_in_order() {
     let topic = narrow_topic(1).await;
     let sink = kafka().open(&topic.plain_settings()).unwrap();
     let padding = "x".repeat(5000);
@@ -87,7 +87,7 @@ async fn a_run_that_is_too_large_only_as_a_whole_arrives_once_and_in_order() {
     }
 
     for half in batch.chunks(20) {
-        assert_eq!(answers_to_runs(&*sink, half).await, ["done"; 20]);
+        assert_eq!(answers_to_series(&*sink, half).await, ["done"; 20]);
     }
     assert_eq!(stored(&topic).await, Vec::from_iter(1..=40));
 }
@@ -117,13 +117,13 @@ async fn a_refusal_holds_back_the_key_in_other_topics_but_not_in_other_tenants()
         sent.event.subject.clone_from(&topic.name);
     }
 
-    assert_eq!(kinds(&answers_to_runs(&*sink, &batch).await), events.map(|event| event.2));
+    assert_eq!(kinds(&answers_to_series(&*sink, &batch).await), events.map(|event| event.2));
     assert_eq!(stored(&narrow).await, [2, 6]);
     assert_eq!(stored(&other).await, [1, 5, 7]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_silent_broker_is_an_outage_after_which_no_record_of_the_run_is_sent() {
+async fn a_silent_broker_is_an_outage_after_which_no_record_of_the_series_is_sent() {
     let topic = Topic::with_partitions(1).await;
     let proxy = advertised_proxy(&topic).await;
     let url = format!("kafka://{}", proxy.address());
@@ -131,19 +131,19 @@ async fn a_silent_broker_is_an_outage_after_which_no_record_of_the_run_is_sent()
         kafka().open(&with(&topic.plain_settings(), &[("url", &url), ("timeout_ms", "8000")]));
     let sink = sink.unwrap();
     let batch = numbered(9);
-    assert_eq!(answers_to_runs(&*sink, &batch[..3]).await, ["done"; 3]);
+    assert_eq!(answers_to_series(&*sink, &batch[..3]).await, ["done"; 3]);
 
     proxy.blackhole();
-    assert_eq!(kinds(&answers_to_runs(&*sink, &batch[3..6]).await), ["outage"; 3]);
+    assert_eq!(kinds(&answers_to_series(&*sink, &batch[3..6]).await), ["outage"; 3]);
     proxy.cut();
     proxy.restore();
 
-    assert_eq!(answers_to_runs(&*sink, &batch[6..]).await, ["done"; 3]);
+    assert_eq!(answers_to_series(&*sink, &batch[6..]).await, ["done"; 3]);
     assert_eq!(stored(&topic).await, [1, 2, 3, 7, 8, 9]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_key_is_parked_in_the_middle_of_its_run_and_the_others_need_one_attempt() {
+async fn a_key_is_parked_in_the_middle_of_its_series_and_the_others_need_one_attempt() {
     let topic = narrow_topic(2).await;
     let outbox = Outbox::new().await;
     let mut subscription = eager("out", SinkKind::Kafka, topic.plain_settings());

@@ -4,12 +4,12 @@
 //!
 //! - A broker refuses a request whose sequence number leaves a gap in its partition. But it accepts
 //!   any number from a producer that it does not know there. So a key's first record for a topic
-//!   is acknowledged before the others follow. `max.in.flight=1` would not do instead, because the
+//!   is acknowledged before the rest are sent. `max.in.flight=1` would not do instead, because the
 //!   client builds the next request before it has the answer, and may still send it.
 //! - The client would close a gap by numbering its records anew, after a refusal and after a
 //!   timeout. `enable.gapless.guarantee` stops it after a refusal, and the sink keeps the time.
 //! - Sequence numbers do not span partitions, so a key changes its topic or its record key only
-//!   between two rounds. Its records follow the first into its partition, even if the topic has
+//!   between two rounds. Its records go to the first one's partition, even if the topic has
 //!   gained partitions since.
 //!
 //! A refusal stops the client for all keys, and may concern any record of its request. So whatever
@@ -24,7 +24,7 @@ pub(super) type Place = (String, String);
 
 /// The events of one tenant and key that are not yet stored.
 #[derive(Default)]
-pub(super) struct Run {
+pub(super) struct Series {
     /// Each event's index in the batch, and the number of its place unless it needs no record.
     waiting: VecDeque<(usize, Option<usize>)>,
     /// The places in which the gapless client has stored a record of the key, with its partition.
@@ -41,33 +41,34 @@ pub(super) struct Stretch {
     pub(super) partition: Option<i32>,
 }
 
-impl Run {
+impl Series {
     /// Groups the events of a batch. `place` returns `None` for an event that needs no record.
     pub(super) fn all_of(
         batch: &[Outgoing],
         place: impl Fn(&Outgoing) -> Option<Place>,
     ) -> Vec<Self> {
-        let mut runs: Vec<Self> = Vec::new();
+        let mut all_series: Vec<Self> = Vec::new();
         let mut numbers = HashMap::new();
         let mut places = HashMap::new();
 
         for (index, outgoing) in batch.iter().enumerate() {
             let key = (&outgoing.event.tenant, &outgoing.event.key);
-            let number = *numbers.entry(key).or_insert(runs.len());
-            if number == runs.len() {
-                runs.push(Self::default());
+            let number = *numbers.entry(key).or_insert(all_series.len());
+            if number == all_series.len() {
+                all_series.push(Self::default());
             }
 
             let next_place = places.len();
             let place = place(outgoing).map(|place| *places.entry(place).or_insert(next_place));
-            runs[number].waiting.push_back((index, place));
+            all_series[number].waiting.push_back((index, place));
         }
 
         // An event that has failed comes alone. If it fails again, it must not stop the others.
-        for run in &mut runs {
-            run.is_doubtful = run.waiting.len() == 1 && batch[run.waiting[0].0].attempt > 1;
+        for series in &mut all_series {
+            series.is_doubtful =
+                series.waiting.len() == 1 && batch[series.waiting[0].0].attempt > 1;
         }
-        runs
+        all_series
     }
 
     /// Completes the next events, as far as they need no record.
@@ -78,7 +79,7 @@ impl Run {
         }
     }
 
-    /// Ends the run if its next event is among `faults`, which has errors by index.
+    /// Ends the series if its next event is among `faults`, which has errors by index.
     pub(super) fn stop_at_fault(&mut self, faults: &HashMap<usize, String>, answers: &Answers) {
         if let Some((index, error)) = self.first().and_then(|index| faults.get_key_value(&index)) {
             answers.unreachable(*index, error);
@@ -117,7 +118,7 @@ impl Run {
         }
     }
 
-    /// Notes that the first event has its result. Unless it was stored, the rest is held back.
+    /// Notes that the first event has its result. Unless it was stored, the rest is not sent.
     pub(super) fn end_first(&mut self, is_stored: &[bool]) {
         if self.waiting.pop_front().is_some_and(|(index, _)| !is_stored[index]) {
             self.waiting.clear();
