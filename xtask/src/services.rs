@@ -34,7 +34,7 @@ enum State {
     Configured { location: String },
     /// Started by this run, and stopped at its end.
     Started { version: String, variables: Vec<(&'static str, String)>, process: Process },
-    /// Not installed. `how` holds the installation instructions.
+    /// Not installed. `how` has the installation instructions.
     Missing { how: String },
 }
 

@@ -7,6 +7,7 @@ mod detect;
 mod download;
 mod install;
 mod jars;
+mod paths;
 mod projects;
 mod requirements;
 mod targets;
@@ -14,9 +15,9 @@ mod targets;
 use crate::process::announce;
 use anyhow::bail;
 pub(crate) use jars::{KAFKA, has_jars};
+pub(crate) use paths::PYTHON;
 use postrider_embedded::{FindError, find_binaries};
 pub(crate) use projects::{NODE_CLIENT, NODE_GUIDES};
-pub(crate) use requirements::PYTHON;
 use requirements::{REQUIREMENTS, Requirement, Scope, Source};
 pub(crate) use targets::{OTHER_TARGETS, cross_toolchain, is_second_toolchain};
 

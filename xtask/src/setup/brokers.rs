@@ -7,7 +7,7 @@ use crate::process::{command, output, run};
 use anyhow::{Context as _, ensure};
 use std::path::{Path, PathBuf};
 
-/// Holds a directory for each broker. `crates/postrider-sinks/tests/it/faults` looks there.
+/// Has a directory for each broker. `crates/postrider-sinks/tests/it/faults` looks there.
 const BROKERS: &str = "target/ci-tools/brokers";
 /// The file whose content names the package that is completely installed in its directory.
 const MARK: &str = "installed";

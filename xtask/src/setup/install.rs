@@ -3,7 +3,8 @@
 //! System packages are installed with apt-get when running as root; other users are shown the
 //! command. Everything else goes under `target` or `node_modules`, which needs no privileges.
 
-use super::requirements::{PYTHON, Requirement, Source, TOOLS};
+use super::paths::{PYTHON, TOOLS};
+use super::requirements::{Requirement, Source};
 use super::{brokers, jars, targets};
 use crate::process::{command, run as run_command, run_quietly, search_path};
 use anyhow::{Context as _, bail};

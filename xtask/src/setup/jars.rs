@@ -12,7 +12,7 @@ pub(super) const DEBEZIUM: &str = "crates/postrider-sinks/tests/debezium";
 /// The project with the tools that test the Java packages against a release.
 pub(super) const JAVA_TOOLS: &str = "released/java-tools";
 
-/// Holds a directory of jars for each project.
+/// Has a directory of jars for each project.
 const JARS: &str = "target/ci-tools/jars";
 const GOAL: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies";
 /// The file that lists the dependencies. Its copy among the jars shows that they are complete.

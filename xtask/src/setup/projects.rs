@@ -1,7 +1,7 @@
 //! Detects whether the pinned dependencies of the client packages and the guides are installed.
 
 use super::detect::runs;
-use super::requirements::PYTHON;
+use super::paths::PYTHON;
 use serde_json::Value;
 
 /// The directory of the Node package. Node looks for its dependencies there, not among the tools.

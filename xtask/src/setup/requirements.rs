@@ -6,15 +6,11 @@
 use super::brokers;
 use super::detect::{debian_has, program, runs};
 use super::jars::{DEBEZIUM, JAVA_TOOLS, KAFKA, KAFKA_OLDEST, has_jars};
+use super::paths::{PYTHON, TOOLS};
 use super::projects::{self, NODE_CLIENT, NODE_GUIDES, PYTHON_CLIENT, PYTHON_GUIDES};
 use super::targets::cross_toolchain;
 use postrider_embedded::find_binaries;
 use std::path::Path;
-
-/// Where programs from PyPI and npm go. Tests look there, too.
-pub(super) const TOOLS: &str = "target/ci-tools";
-/// The Python interpreter that has the PyPI packages.
-pub(crate) const PYTHON: &str = "target/ci-tools/bin/python3";
 
 /// A tool or library that must be installed.
 #[derive(Debug)]

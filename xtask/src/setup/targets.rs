@@ -4,7 +4,7 @@
 //! into `target`.
 
 use super::detect::program;
-use super::requirements::TOOLS;
+use super::paths::TOOLS;
 use crate::process::{command, run as run_command};
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,16 +1,21 @@
-//! Checks that no imports run in a circle inside the engine or among the commands.
+//! Checks that no imports run in a circle inside any crate.
 //!
-//! The rule holds among the modules of each folder, where a module includes all below it. A name
-//! that a parent imports or re-exports counts as the module that it comes from. A module may use
-//! what its parent defines.
+//! The rule holds among the modules of each folder from `src` down, where a module includes all
+//! below it. A name that a parent imports or re-exports counts as the module that it comes from.
+//! A module may use what its parent defines.
+//!
+//! Three things do not count: unit tests, a `pub use crate::…`, which only preserves a public path,
+//! and an import below a `// tidy: circle — REASON` comment.
 
 use super::lexer::Source;
 use super::{File, Problem};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The source folder of a crate, and the module in it that is checked.
-const CHECKED: [(&str, &str); 2] =
-    [("crates/postrider/src/", "engine"), ("crates/postrider-cli/src/", "cli")];
+/// The files at which a crate starts.
+const CRATE_ROOTS: [&str; 2] = ["lib.rs", "main.rs"];
+
+/// The start of the comment that permits the import below it.
+const EXEMPTION: &str = "// tidy: circle — ";
 
 /// A path from the root of a crate.
 type Path = Vec<String>;
@@ -19,29 +24,44 @@ type Path = Vec<String>;
 type Mention = (Path, usize);
 
 pub(super) fn check(files: &[File]) -> Vec<Problem> {
-    CHECKED.iter().flat_map(|(root, top)| check_crate(files, root, top)).collect()
+    let folders: BTreeSet<&str> = files.iter().filter_map(source_folder).collect();
+    folders.into_iter().flat_map(|folder| check_crate(files, folder)).collect()
 }
 
-fn check_crate(files: &[File], root: &str, top: &str) -> Vec<Problem> {
-    let module = |file: &File| {
-        let path = file.path.strip_prefix(root)?.strip_suffix(".rs")?;
-        Some(path.split('/').filter(|name| *name != "lib").map(str::to_owned).collect::<Path>())
-    };
+/// Returns the folder `src` of the crate that starts at `file`, if one does.
+fn source_folder(file: &File) -> Option<&str> {
+    let folder = CRATE_ROOTS.iter().find_map(|root| file.path.strip_suffix(root))?;
+    (folder.ends_with("/src/") && !file.is_released()).then_some(folder)
+}
+
+/// Returns the module that `file` defines, if the file lies in the source folder `folder`.
+fn module_of(file: &File, folder: &str) -> Option<Path> {
+    let path = file.path.strip_prefix(folder)?;
+    if CRATE_ROOTS.contains(&path) {
+        return Some(Path::new());
+    }
+    Some(path.strip_suffix(".rs")?.split('/').map(str::to_owned).collect())
+}
+
+/// Reports the first mention behind each import that is part of a circle.
+fn check_crate(files: &[File], folder: &str) -> Vec<Problem> {
     let files: BTreeMap<Path, &File> =
-        files.iter().filter_map(|file| Some((module(file)?, file))).collect();
+        files.iter().filter_map(|file| Some((module_of(file, folder)?, file))).collect();
     let mentions: BTreeMap<&Path, Vec<Mention>> =
         files.iter().map(|(own, file)| (own, mentions(own, file, &files))).collect();
+
     let mut edges: BTreeMap<(Path, Path), (&File, usize)> = BTreeMap::new();
-    for (own, file) in files.iter().filter(|(own, _)| own.first().is_some_and(|name| name == top)) {
-        for (path, line) in &mentions[own] {
+    for (own, file) in files.iter().filter(|(own, _)| !own.iter().any(|name| name == "tests")) {
+        for (path, line) in mentions[own].iter().filter(|(_, line)| !is_exempt(file, *line)) {
             let used = origin(path, &mentions);
             let shared = own.iter().zip(&used).take_while(|(one, other)| one == other).count();
-            if (1..own.len().min(used.len())).contains(&shared) {
+            if shared < own.len().min(used.len()) {
                 let edge = (own[..=shared].to_vec(), used[..=shared].to_vec());
                 edges.entry(edge).or_insert((file, *line));
             }
         }
     }
+
     let in_circles = edges.iter().filter(|((from, to), _)| reaches(to, from, &edges));
     let problem = |((from, to), (file, line)): (&(Path, Path), &(&File, usize))| {
         let from = from.join("::");
@@ -49,6 +69,14 @@ fn check_crate(files: &[File], root: &str, top: &str) -> Vec<Problem> {
         file.problem(*line, format!("`{from}` uses `{to}`, which leads back to it"))
     };
     in_circles.map(problem).collect()
+}
+
+/// Whether the paths that start on this line are no dependencies.
+fn is_exempt(file: &File, line: usize) -> bool {
+    let has_line = |wanted: usize, start: &str| {
+        file.lines().any(|(number, text)| number == wanted && text.starts_with(start))
+    };
+    has_line(line, "pub use crate::") || has_line(line - 1, EXEMPTION)
 }
 
 /// Returns the module that defines what `path` names.
@@ -59,8 +87,7 @@ fn origin(path: &Path, mentions: &BTreeMap<&Path, Vec<Mention>>) -> Path {
         let length = (0..=path.len()).rfind(|n| mentions.contains_key(&path[..*n].to_vec()));
         let name = path.split_off(length.unwrap_or(0)).into_iter().next();
         let imports = mentions.get(&path).into_iter().flatten().map(|(import, _)| import);
-        // Only types and constants: a parent may define a function with the name of one it calls.
-        let name = name.filter(|name| name.starts_with(char::is_uppercase));
+        let name = name.filter(|name| !name.is_empty());
         let is_it = |import: &&Path| name.is_some() && import.last() == name.as_ref();
         match imports.rev().find(is_it) {
             Some(import) => path.clone_from(import),
@@ -83,7 +110,7 @@ pub(super) fn reaches<T>(from: &Path, goal: &Path, edges: &BTreeMap<(Path, Path)
 /// Returns the paths into the crate that a file mentions outside its unit tests.
 fn mentions(own: &Path, file: &File, files: &BTreeMap<Path, &File>) -> Vec<Mention> {
     let code = Source::of(&file.text).code;
-    let code = code.split("#[cfg(test)]\nmod tests").next().unwrap_or_default();
+    let code = code.split("\nmod tests {").next().unwrap_or_default();
     let is_in_name = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
     let mut found = Vec::new();
     for (at, _) in code.match_indices(|c: char| c.is_ascii_lowercase()) {
@@ -147,9 +174,9 @@ mod tests {
     use super::*;
     use crate::tidy::samples::file;
 
-    /// The files that are reported, out of these below the library's source folder.
+    /// The files that are reported, out of these below a crate's source folder.
     fn reported(texts: &[(&str, &str)]) -> Vec<String> {
-        let root = CHECKED[0].0;
+        let root = "crates/any/src/";
         let files =
             Vec::from_iter(texts.iter().map(|(path, text)| file(&format!("{root}{path}"), text)));
         check(&files).iter().map(|problem| problem.path.replace(root, "")).collect()
@@ -177,8 +204,50 @@ mod tests {
     }
 
     #[test]
+    fn a_circle_is_found_among_the_top_modules_of_a_library_or_a_program() {
+        for root in CRATE_ROOTS {
+            for back in ["use crate::a::A;", "use crate::A;", "fn f() { crate::start() }"] {
+                let found = reported(&[
+                    (root, "pub use a::{A, start};"),
+                    ("a.rs", "use crate::b::B;"),
+                    ("b.rs", back),
+                ]);
+                assert_eq!(found, ["a.rs", "b.rs"], "{root}: {back}");
+            }
+        }
+    }
+
+    #[test]
+    fn imports_after_the_declaration_of_a_file_of_tests_count() {
+        let found = reported(&[
+            ("lib.rs", ""),
+            ("a.rs", "#[cfg(test)]\nmod tests;\nuse crate::b::B;"),
+            ("b.rs", "use crate::a::A;"),
+        ]);
+        assert_eq!(found, ["a.rs", "b.rs"]);
+    }
+
+    #[test]
+    fn public_paths_files_of_tests_and_exempted_imports_pass() {
+        for (path, back) in [
+            ("b.rs", "pub use crate::a::A;"),
+            ("b/tests.rs", "use crate::a::A;"),
+            ("b.rs", "// tidy: circle — only `a` can make one.\nuse crate::a::A;"),
+        ] {
+            let found = reported(&[
+                ("lib.rs", ""),
+                ("a.rs", "use crate::b::B;"),
+                ("b.rs", ""),
+                (path, back),
+            ]);
+            assert_eq!(found, [""; 0], "{back}");
+        }
+    }
+
+    #[test]
     fn a_chain_the_parent_comments_and_unit_tests_pass() {
         let found = reported(&[
+            ("lib.rs", ""),
             ("engine.rs", "use a::A; struct Shared;"),
             ("engine/a.rs", "use super::{Shared, b::B};"),
             (
