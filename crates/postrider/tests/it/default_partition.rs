@@ -1,6 +1,7 @@
 //! After days without new partitions, the default event partition is drained in batches, and no
 //! event is lost or duplicated.
 
+use postrider_embedded::{PrivateServer, ServerOptions};
 use postrider_testkit::wait_until;
 
 use crate::fixture::{Fixture, PATIENCE};
@@ -12,6 +13,12 @@ const EVENTS: i64 = 25_000;
 /// A database in which many events fell into the default partition, some of days before.
 async fn caught() -> Fixture {
     let fixture = Fixture::new().await;
+    fill_default_partition(&fixture, EVENTS).await;
+    fixture
+}
+
+/// Drops the daily partitions, and stores events of today and of three days ago.
+async fn fill_default_partition(fixture: &Fixture, events: i64) {
     fixture.declare(&["a.b"]).await;
     fixture
         .sql(&format!(
@@ -22,13 +29,45 @@ async fn caught() -> Fixture {
              end $$;
              insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)
                select nextval('postrider.event_seq'), now() - interval '3 days' * (n % 2),
-                 gen_random_uuid(), '', 'a.b', n, 'k', '{{}}' from generate_series(1, {EVENTS}) n"
+                 gen_random_uuid(), '', 'a.b', n, 'k', '{{}}' from generate_series(1, {events}) n"
         ))
         .await;
-    fixture
 }
 
 const IN_NET: &str = "select count(*) from postrider.event_default";
+
+/// A snapshot does not list a running transaction until a newer one has ended. So this needs a
+/// server on which nothing else writes.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_event_of_the_newest_open_transaction_survives_the_emptying() {
+    let options = ServerOptions::fast_and_unsafe().setting("autovacuum", "off");
+    let server = PrivateServer::start(options).await.unwrap();
+    let fixture = Fixture::on(&server).await;
+    fill_default_partition(&fixture, 100).await;
+
+    let writer = fixture.db.client().await;
+    let maintenance = fixture.db.client().await;
+    writer.batch_execute("begin; select postrider.record('a.b', 'late')").await.unwrap();
+
+    let emptying = wait_until("the default partition is empty", PATIENCE, async || {
+        maintenance.batch_execute("select postrider.empty_net()").await.unwrap();
+        let left = fixture.count(IN_NET).await;
+        (left == 0).then_some(()).ok_or(format!("{left} are left"))
+    });
+    let commit = async {
+        let waiting = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'";
+        wait_until("the emptying waits for the writer", PATIENCE, async || {
+            (fixture.count(waiting).await == 1).then_some(()).ok_or("it does not".to_owned())
+        })
+        .await;
+        writer.batch_execute("commit").await.unwrap();
+    };
+    tokio::join!(emptying, commit);
+
+    let late = "select count(*) from postrider.event where subject = 'late'";
+    assert_eq!(fixture.count(late).await, 1);
+    assert_eq!(fixture.count("select count(*) from postrider.event").await, 101);
+}
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier: takes long"]

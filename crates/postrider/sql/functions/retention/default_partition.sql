@@ -118,18 +118,23 @@ $$;
 create or replace function {schema}.await_open_transactions() returns boolean
   language plpgsql as $$
 declare
-  horizon xid8;
+  open_ids xid[];
 begin
-  horizon := pg_snapshot_xmax(pg_current_snapshot());
+  -- Every writing transaction locks its own id. A snapshot would miss the writers that are newer
+  -- than the last transaction that has ended. A prepared transaction has no session, and is
+  -- awaited in any database.
+  open_ids := array(
+    select l.transactionid
+    from pg_locks l
+    left join pg_stat_activity a on a.pid = l.pid
+    where l.locktype = 'transactionid'
+      and l.mode = 'ExclusiveLock'
+      and l.pid is distinct from pg_backend_pid()
+      and (a.datname is null or a.datname = current_database()));
 
   for attempt in 1..200 loop
     exit when not exists (
-      select from pg_snapshot_xip(pg_current_snapshot()) open_id
-      where open_id < horizon
-        and not exists (
-          select from pg_locks l
-          join pg_stat_activity a on a.pid = l.pid and a.datname <> current_database()
-          where l.transactionid = open_id::xid and l.mode = 'ExclusiveLock'));
+      select from pg_locks l where l.transactionid = any(open_ids) and l.mode = 'ExclusiveLock');
 
     if attempt = 200 then
       return false;
