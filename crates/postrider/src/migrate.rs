@@ -438,7 +438,7 @@ const FUNCTIONS_REVISION: i32 = 71;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xc5d3_22d3_59fe_5fd4;
+const FUNCTIONS_HASH: u64 = 0x9590_5341_c2f9_3f5d;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

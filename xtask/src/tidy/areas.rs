@@ -13,6 +13,9 @@ const ARCHITECTURE: &str = "ARCHITECTURE.md";
 /// The folders of `sql` that have a folder for each area.
 const GROUPED: [&str; 3] = ["functions", "parts", "queries"];
 
+/// What stands before the name of a table or function. The last two are placeholders of `format`.
+const IN_SCHEMA: [&str; 4] = ["{schema}.", "{schema_in_literal}.", "%s.", "$s."];
+
 /// What every area may use.
 const SHARED: [&str; 2] = ["core", "seams"];
 
@@ -87,9 +90,8 @@ impl<'a> Source<'a> {
 
         for (number, line) in self.file.lines() {
             // Quoted text stays, because `execute` runs it.
-            let code = line.split("--").next().unwrap_or_default();
-            let in_schema = ["{schema}.", "{schema_in_literal}."];
-            let named = in_schema.into_iter().flat_map(|prefix| names_after(code, prefix));
+            let code = line.split("-- ").next().unwrap_or_default();
+            let named = IN_SCHEMA.into_iter().flat_map(|prefix| names_after(code, prefix));
             let named = named.filter_map(|name| objects.get_key_value(name));
             let included = names_after(code, "{").filter_map(|name| parts.get_key_value(name));
 
@@ -199,6 +201,7 @@ mod tests {
         for text in [
             "select from {schema}.job_step s",
             "execute 'select {schema_in_literal}.save_step()'",
+            "execute format('select ''--all'' from %1$s.job_step', {schema_literal})",
             "select {last_step(job => j)}",
         ] {
             for area in ["core", "timers"] {

@@ -5,7 +5,8 @@
 //! A module may use what its parent defines.
 //!
 //! Three things do not count: unit tests, a `pub use crate::…`, which only preserves a public path,
-//! and an import below a `// tidy: circle — REASON` comment.
+//! and an import below a `// tidy: circle — REASON` comment. A name is not traced through an
+//! alias or a glob, and so counts as the module that re-exports it in that way.
 
 use super::lexer::Source;
 use super::{File, Problem};

@@ -1,4 +1,4 @@
--- What tells apart the ids that adoptions derive from row numbers; see `functions/adopt_ids.sql`.
+-- What tells apart the ids that adoptions derive from row numbers; see `adopt_ids.sql`.
 alter table {schema}.setting
   add column installation text not null default '',
   add constraint installation_is_a_name check (installation ~ '^[A-Za-z0-9_.-]{0,63}$');

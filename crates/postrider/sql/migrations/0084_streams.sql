@@ -1,4 +1,4 @@
--- The owner of each stream. `functions/streams.sql` explains the columns.
+-- The owner of each stream. `streams.sql` explains the columns.
 create table {schema}.stream (
   subscription_id integer primary key,
   session_id uuid not null,
@@ -11,7 +11,7 @@ create table {schema}.stream (
 alter table {schema}.job add column key_lanes bigint[],
   alter column key_lanes set storage external;
 
--- The functions get their bodies from `functions/streams.sql` and `functions/filter_errors.sql`.
+-- The functions get their bodies from `streams.sql` and `filter_errors.sql`.
 create function {schema}.call_shared_lane() returns trigger language plpgsql as 'begin return new; end';
 create function {schema}.block_lane_of_unjudged() returns trigger language plpgsql as 'begin return new; end';
 create function {schema}.follow_end_of_order() returns trigger language plpgsql as 'begin return new; end';

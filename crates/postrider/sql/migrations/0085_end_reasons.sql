@@ -1,4 +1,4 @@
--- Why an attempt or a job ended. Version 0.3.0 leaves it null; `parts/reason_of.sql` then tells.
+-- Why an attempt or a job ended. Version 0.3.0 leaves it null; `reason_of.sql` then tells.
 lock table {schema}.job, {schema}.job_history, {schema}.job_attempt, {schema}.lane, {schema}.sample
   in access exclusive mode;
 
@@ -22,7 +22,7 @@ alter table {schema}.lane add column is_hold_requested boolean;
 create sequence {schema}.failure_count;
 alter table {schema}.sample add column failures bigint;
 
--- The function gets its body from `functions/job_control.sql`.
+-- The function gets its body from `job_control.sql`.
 create function {schema}.count_failure() returns trigger language plpgsql as 'begin return null; end';
 revoke all on function {schema}.count_failure() from public;
 

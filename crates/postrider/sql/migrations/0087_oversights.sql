@@ -1,4 +1,4 @@
--- What a job has completed without, in its row without a name. See `functions/oversights.sql`.
+-- What a job has completed without, in its row without a name. See `oversights.sql`.
 alter table {schema}.job_step
   add column unseen_steps text[],
   add column has_dropped_output boolean;

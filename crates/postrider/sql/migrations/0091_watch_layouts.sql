@@ -1,5 +1,5 @@
 -- The columns that a watch's table had when its triggers were made; see
--- `functions/watch_layout.sql`. They are not in `watch`, whose whole rows version 0.3.0 compares
+-- `watch_layout.sql`. They are not in `watch`, whose whole rows version 0.3.0 compares
 -- among the databases of a fleet.
 create table {schema}.watch_layout (
   watch_id integer primary key references {schema}.watch on delete cascade,

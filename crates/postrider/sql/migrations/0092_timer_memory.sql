@@ -1,4 +1,4 @@
--- What lets a timer run once for each time; see `functions/timer_rows.sql`.
+-- What lets a timer run once for each time; see `timer_rows.sql`.
 lock table {schema}.unique_key, {schema}.watch_snapshot, {schema}.session in access exclusive mode;
 
 -- The time of its row for which a timer has set the key's job.

@@ -71,7 +71,7 @@ impl Endpoints {
 }
 
 impl HeldKey {
-    /// Returns the id of the endpoint, if it is the key of webhook deliveries.
+    /// Returns the id of the endpoint, if this key is that of an endpoint's webhook deliveries.
     #[must_use]
     pub fn endpoint_id(&self) -> Option<i64> {
         self.key.parse().ok().filter(|_| self.subscription == DELIVERY)

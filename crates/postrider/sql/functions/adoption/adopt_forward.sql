@@ -38,7 +38,8 @@ begin
   -- As in `record`, this lock fails only while a relay is asleep and needs a notification.
   if not pg_try_advisory_xact_lock_shared({bell_key}) then
     -- A transaction that has notified cannot be prepared, and this writer knows nothing of
-    -- Postrider. So on a server that allows prepared transactions, it must ask for notifications.
+    -- Postrider. So if the server allows prepared transactions, this notifies only for a writer
+    -- that has set `postrider.wake` to `on`.
     if current_setting('postrider.wake', true) is distinct from 'off'
        and pg_notification_queue_usage() < 0.5
        and (current_setting('max_prepared_transactions') = '0'

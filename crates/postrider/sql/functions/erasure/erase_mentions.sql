@@ -88,6 +88,7 @@ create or replace function {schema}.mentions_sql(
         (select j.tenant from %1$s.job j where j.id = t.job_id),
         (select h.tenant from %1$s.job_history h where h.id = t.job_id limit 1)) = $2, true)',
         {schema_literal})
+      -- Only children have a `place`. `job_id > 0` is the predicate of `group_member_of_job`.
       when name = 'group_member' then format('t.job_id > 0 and t.place is not null and coalesce(
         (select g.tenant = $2 or $5 and g.tenant = '''' from %s.job_group g
           where g.id = t.group_id), true)', {schema_literal})
@@ -98,6 +99,7 @@ create or replace function {schema}.mentions_sql(
       when name = 'routing_history' then 'coalesce(t.settings ->> ''tenant'' = $2, true)'
       -- A row that could not be read has no tenant.
       when name = 'adoption_row' then '(t.subject is null or coalesce(t.tenant = $2, true))'
+      -- The tenant's rows, and with $5 those without a tenant. If $2 is null, all rows count.
       when exists (select from pg_attribute n where n.attrelid = source and n.attname = 'tenant')
         then 'coalesce(t.tenant in ($2, case when $5 then '''' else $2 end), true)'
       else 'true'

@@ -30,6 +30,8 @@ create or replace function {schema}.erasure_rules()
   -- The entries about a whole tenant, its subscriptions and its sources, and those about a key.
   -- The target of a key's entry is `subscription/NAME/TENANT/KEY`. A slash in its tenant is
   -- escaped, except in entries from before schema version 46, so both spellings are tried.
+  -- In the target `subscription/NAME/TENANT/KEY`, `rest` is the last two. `tenant` is the selected
+  -- tenant, plain and escaped, or the entry's own if all tenants are searched.
   ('audit',
     $if$ $3 and (target = 'tenant/' || $1 or strpos(target || ',', ', tenant ' || $1 || ',') > 0
         or substring(target from '^(?:subscription/|jobs of )([^/,]+)') = any($4)

@@ -5,8 +5,8 @@
 -- needs to know of moves.
 --
 -- Triggers hold new work, and exist only during a move. They get the tenant as an argument, because
--- a writer with an old snapshot would not see the move's row. The move's own statements pass them
--- by setting `postrider.moving`.
+-- a writer with an old snapshot would not see the move's row. The move's own statements bypass
+-- the triggers by setting `postrider.moving`.
 --
 -- `src/admin/tenant_move.rs` runs the steps of a move. Each is a function `tenant_STEP`, which
 -- takes and returns JSON. A parameter named `plan` is the move's row as JSON.
@@ -100,7 +100,8 @@ begin
     if not {schema}.tenant_job_moves(new, tg_argv[0], shard) then
       return new;
     -- During the release, the released jobs may retry and released events may fan out. Only newly
-    -- enqueued jobs are held, to wait their turn.
+    -- enqueued jobs are held, to wait their turn. So an update passes if the job was not held, and
+    -- an insert, whose `old` is null, passes unless it is an enqueue.
     elsif tg_argv[3]::boolean
         and coalesce(old.due_at < {schema}.tenant_horizon(), new.origin <> 'enqueue') then
       return new;

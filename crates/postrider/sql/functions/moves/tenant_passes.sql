@@ -78,8 +78,8 @@ create or replace function {schema}.tenant_pass_hold_events(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
-  -- This call reads from `lowest` up to `below`. The first starts at the largest bigint, and the
-  -- last has no `lowest`.
+  -- This call reads from `lowest` up to `below`. In the first call, `below` is the largest bigint.
+  -- In the final call, `lowest` is null, which ends the pass.
   below bigint := coalesce(m.after_key::bigint, 9223372036854775807);
   lowest bigint := (
     select waiting.seq
@@ -119,7 +119,7 @@ declare
   ids bigint[];
 begin
   select * into last, ids from {schema}.tenant_batch_window(m, 'job');
-  perform {schema}.split_off(ids, null, false, true);
+  perform {schema}.split_off(ids, tokens => null, together => false, waits => true);
 end
 $$;
 

@@ -11,8 +11,8 @@ begin
   elsif to_regproc({schema_literal} || '.set_timer_without_expiry') is null then
     execute format('alter function %s rename to set_timer_without_expiry', former);
   else
-    -- That release has installed its function again, which it can after a load without rows,
-    -- because that removes the lock-out.
+    -- Version 0.3.0 has installed its function again. It can after a schema-only dump was restored,
+    -- because that lacks the row with the functions' revision.
     execute format('drop function %s', former);
   end if;
 end

@@ -14,7 +14,7 @@ use crate::store::Store;
 /// The rounds between two checks of alerts and backlog limits in a database without activity. A
 /// round is a minute by default, and a limit that goes unmeasured for five minutes is not enforced.
 const CHECK_EVERY: u32 = 4;
-/// The rounds between two that include housekeeping.
+/// Housekeeping runs once in this many rounds.
 const HOUSEKEEPING_EVERY: u32 = 32;
 /// The connections that a round reserves, because the check for alerts runs two statements at once.
 const CONNECTIONS: usize = 2;

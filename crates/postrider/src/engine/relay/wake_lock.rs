@@ -101,7 +101,8 @@ impl WakeLock {
             return Ok(());
         }
 
-        // A fan-out that matches no event makes the plan, so that the first event need not wait.
+        // A fan-out that matches no event makes PostgreSQL plan the statement, so that the first
+        // event need not wait for that.
         let subscriptions = &Vec::<i32>::new();
         self.fan_out(FanoutSingle { above: &i64::MAX, session: &Uuid::nil(), subscriptions })
             .await?;

@@ -8,7 +8,7 @@
 -- PostgreSQL inlines the SQL functions, provided that they have no SET clause and are not STRICT.
 --
 -- The parameters of `recent_event`, `event_at` and `events_at` must stay unnamed. Version 0.3.0
--- installs them without names after a load without rows, and `create or replace` fails if it would
+-- installs them without names over a schema-only dump, and `create or replace` fails if it would
 -- remove a parameter's name.
 
 -- The start of the UTC day that is `days` after the day on which the statement was planned. It is
