@@ -2,9 +2,10 @@
 -- tenant's node.
 --
 -- Citus sends a call to a node only if it is alone in its statement and has constant arguments.
--- Otherwise it silently runs it on the coordinator. So the replacements build such a statement for
--- `citus_call`, which refuses to run anywhere but beside the tenant's shard. All of them run as the
--- caller: Citus would open another connection, and so another transaction, for another role.
+-- Otherwise it silently runs the call on the coordinator. So the replacements build such a
+-- statement for `citus_call`, which `citus_distribute` creates, and which refuses to run anywhere
+-- but beside the tenant's shard. All these functions run with the caller's role: for another role,
+-- Citus would open another connection, and so another transaction.
 
 -- On a node: runs a call, and returns its rows as a JSON array. `call` is the text of a function
 -- call without the schema, such as `record('a.b', ...)`.
@@ -91,9 +92,10 @@ begin
 end
 $$;
 
--- Replaces the application's functions on the coordinator by ones that route, which is needed after
--- each update of them. They keep their privileges. On every node, the helpers become open to
--- whoever may use the schema, because they add no rights to the caller's.
+-- Replaces the application's functions on the coordinator by ones that route. This must be repeated
+-- whenever the functions are installed again. The replaced functions keep their privileges. On
+-- every node, the helpers become open to whoever may use the schema, because they add no rights to
+-- the caller's.
 create or replace function {schema}.citus_renew() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 declare
@@ -116,8 +118,12 @@ begin
       case
         when t.name like '%many' then format('citus_send_many(%L, $1)', t.name)
         else (
-          -- During a migration, a node's `enqueue` may still lack its last three parameters, so
-          -- they are sent only if given.
+          -- For a function `f` with two parameters, this gives
+          -- `citus_send(tenant, concat(format('f(%L, %L', $1, $2), null, ')'))`.
+          --
+          -- For `enqueue`, the last three parameters take the place of that `null`. During a
+          -- migration a node's `enqueue` may still lack them, so they are sent by name, and
+          -- `concat` leaves out those that are null.
           select format('citus_send(tenant, concat(format(''%I(%s'', %s), %s, '')''))',
             t.name,
             string_agg('%L', ', '),
@@ -151,6 +157,8 @@ begin
     join pg_proc p on p.proname = t.name and p.pronamespace = {schema_literal}::regnamespace
     where {schema}.citus_is_coordinator()
   loop
+    -- Keeps the function's parameters and result, and replaces its body. The `ltrim` turns a result
+    -- `TABLE(...)` into the list of columns for the body's second %s.
     execute format('create or replace function %s.%I(%s) returns %s language plpgsql
         set search_path = pg_catalog, pg_temp set datestyle = iso set intervalstyle = iso_8601 as %L',
       {schema_literal}, routed.name, pg_get_function_arguments(routed.oid),
@@ -290,7 +298,7 @@ create or replace function {schema}.citus_faults() returns table (fault text, na
 begin
   if not {schema}.citus_is_coordinator() then
     return query select 'citus_stray', s from {schema}.citus_strays() s;
-  -- Only the ordinary `record_many` is a security definer, so calls are not routed.
+  -- Calls are not routed if `record_many` is a security definer, because its replacement is not.
   elsif (
       select p.prosecdef from pg_proc p
       where p.oid = '{schema_in_literal}.record_many(jsonb)'::regprocedure) then

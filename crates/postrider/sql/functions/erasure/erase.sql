@@ -5,14 +5,15 @@
 -- deleted only after its jobs, which are found through it. Starting over therefore finds everything
 -- that an interrupted erasure left. docs/operating/erasure.md classifies every table.
 --
--- The other files of this folder have the parts:
+-- The parameter `w` is always the selection, which `erase_selection.sql` describes. The other files
+-- of this folder are:
 --
---   erase_selection.sql   which events and jobs it covers, and what all steps have in common
+--   erase_selection.sql   which events and jobs are selected, and what all steps have in common
 --   erase_events.sql      the steps for events
---   erase_rows.sql        those for jobs, schedules and adopted rows
---   erase_steps.sql       those for what workflows store
---   erase_neighbours.sql  that for the errors of other customers' jobs
---   erase_names.sql       that for all other rows which name the customer
+--   erase_rows.sql        the steps for jobs, schedules and adopted rows
+--   erase_steps.sql       the steps for what workflows store
+--   erase_neighbours.sql  the step for the errors of other customers' jobs
+--   erase_names.sql       the step for all other rows which name the customer
 --   erase_mentions.sql    the search for what is left
 
 -- Adds up two sets of counts. A missing count is zero.
@@ -39,6 +40,7 @@ begin
   perform {schema}.check_text('tenant', nullif(tenant, ''), 255, null) where tenant is not null;
   perform {schema}.check_text('subject', subject, 1024, null) where subject is not null;
 
+  -- The JSON path asks for a number or a non-empty string, at any depth.
   if jsonb_typeof(payload) <> 'object' or pg_column_size(payload) > 8192
      or not payload @? 'strict $.** ? (@.type() == "number" || @.type() == "string" && @ != "")'
   then
@@ -58,6 +60,7 @@ begin
       'Delete each with `postrider subscriptions delete NAME`.');
   end if;
 
+  -- The payload is added last, because `jsonb_strip_nulls` would remove its nulls too.
   return case when payload is null then w else w || jsonb_build_object('payload', payload) end;
 end
 $$;
@@ -91,9 +94,9 @@ $$;
 --   delete, names               delete the events, and the customer's name in other tables
 --
 -- `await` is repeated after `clear`, because until then a retry or replay can create more jobs.
--- `ends` is repeated because the deliveries of its events may have children, which record such
--- events before they are stopped. A dry run counts `neighbours` last, because it must know by then
--- whether it has found events or jobs.
+-- `ends` is repeated because the deliveries of discard and cancel events may have children, which
+-- record such events too before they are stopped. A dry run has `neighbours` last, because that
+-- step must know whether the others have found events or jobs.
 create or replace function {schema}.erasure_steps(deletes boolean, dry_run boolean) returns text[]
   language sql immutable as $$
   select
@@ -161,7 +164,6 @@ begin
     raise lock_not_available;
   end if;
 
-
   insert into {schema}.audit (at, actor, via, action, target)
     values (clock_timestamp(), open_erasure.actor, open_erasure.via, 'data.erase_start',
       concat('erasure ', opened.id, ' (' || reference || ')'));
@@ -217,7 +219,7 @@ begin
     total := opened.counts;
   end if;
 
-  -- Without a place, or with that of another erasure, it starts over.
+  -- The erasure starts over if `place` is null or belongs to another erasure.
   if (place[1] = coalesce(opened.id, 0) and place[2] > 0) is not true then
     next_place := array[coalesce(opened.id, 0), 1, 0, 0];
     total := opened.counts;
@@ -241,7 +243,8 @@ begin
     next_place[4] := (select s.last_value from {schema}.event_seq s);
   end if;
 
-  -- Goes on after the last id, or with the next step. A chunk that waits is read again.
+  -- Goes on after the `last` id, or at the start of the next step if `last` is null. A chunk that
+  -- waits leaves the place as it is, and so is read again.
   if chunk.waits_for is null then
     next_place[2:3] :=
       array[next_place[2] + (chunk.last is null)::integer, coalesce(chunk.last, 0)];

@@ -97,9 +97,10 @@ create or replace function {schema}.erase_record_keys(seqs bigint[], ids uuid[])
 declare
   scoped_seqs bigint[];
 begin
-  -- An adopted row's key may have another id than its event, as `adopt_ids.sql` explains. No index
-  -- finds such a key, so the table is read only for events that are recent enough to have one. Both
-  -- ids are of UUID version 8, which is the 15th character of their text.
+  -- An adopted row's key may have another id than its event, as `adopt_ids.sql` explains. Both ids
+  -- are then of UUID version 8, which is the 15th character of their text. `scoped_seqs` gets the
+  -- events that may have such a key. No index finds the key, so events that are older than all such
+  -- keys are left out.
   with deleted as (
     delete from {schema}.record_key k where k.id = any(ids) and k.seq = any(seqs) returning k.seq
   )
@@ -152,7 +153,7 @@ begin
       and (deletes = (e.headers -> 'postrider-erased' is not null)
         or deletes and (w -> 'dry_run')::boolean);
 
-  -- An erasure that deletes has both steps, and counts its events only in the second.
+  -- An erasure that deletes runs both `clear` and `delete`, and counts its events only in `delete`.
   counts := jsonb_build_object('events',
     case when deletes = (w -> 'delete')::boolean then cardinality(seqs) end);
   if (w -> 'dry_run')::boolean then
@@ -170,12 +171,12 @@ begin
           from {schema}.event e
           where e.seq = any(seqs)));
 
-    -- Events that committed after the first step are still owed.
+    -- Events that committed after the step `skip` may still be owed.
     counts := counts || jsonb_build_object('skipped_events', {schema}.skip_erased(seqs));
   end if;
 
-  -- $1 is the selection, $2 and $3 bound the chunk, and $4 is the mark. $5 has the events found
-  -- above. It is null for a copy, which is searched even if the original had no such events.
+  -- $1 is the selection, $2 and $3 bound the chunk, and $4 is the mark. $5 has the `seqs` found
+  -- above, or is null in a copy, which is searched even if `event` had no selected rows.
   for target in
     select 'event' where seqs is not null
     union all

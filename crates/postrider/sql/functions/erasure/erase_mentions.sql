@@ -57,6 +57,8 @@ create or replace function {schema}.mentions_sql(
   source regclass, name text, key text, deletes boolean)
   returns text language sql stable as $$
   select format(
+    -- The placeholders are, in order: the table's name, the row's key, the table, the columns to
+    -- search, and two conditions on the row `t`. A mention reads `TABLE KEY: COLUMN`.
     'select array(select concat(%L, '' '' || %s, '': '', c.name) from %s t '
       'cross join lateral (values %s) c(name, value) where %s and %s and c.value ~ $1 limit 10)',
     name,
@@ -84,6 +86,7 @@ create or replace function {schema}.mentions_sql(
 
     -- The rows that may be the tenant's. Those of other tenants are theirs, whatever they name.
     case
+      -- These rows have the tenant of their job. They count if the job is gone, or $2 is null.
       when name in ('job_attempt', 'log_entry') then format('coalesce(coalesce(
         (select j.tenant from %1$s.job j where j.id = t.job_id),
         (select h.tenant from %1$s.job_history h where h.id = t.job_id limit 1)) = $2, true)',
@@ -94,10 +97,11 @@ create or replace function {schema}.mentions_sql(
           where g.id = t.group_id), true)', {schema_literal})
       when name = 'job_step' then format('($2 is null or $5 and t.tenant = ''''
         or $2 in (t.tenant, %s.copied_event(t) ->> ''tenant''))', {schema_literal})
-      -- An entry about a key may be another tenant's, and `erasure_rules` finds those of this one.
+      -- An entry about a key, `subscription/NAME/TENANT/KEY`, may be another tenant's. Such entries
+      -- are left out, because `erasure_rules` finds those of this tenant.
       when name = 'audit' then 't.target not like ''subscription/%/%/%'''
       when name = 'routing_history' then 'coalesce(t.settings ->> ''tenant'' = $2, true)'
-      -- A row that could not be read has no tenant.
+      -- A row that could not be read has neither subject nor tenant, so it always counts.
       when name = 'adoption_row' then '(t.subject is null or coalesce(t.tenant = $2, true))'
       -- The tenant's rows, and with $5 those without a tenant. If $2 is null, all rows count.
       when exists (select from pg_attribute n where n.attrelid = source and n.attname = 'tenant')
@@ -169,12 +173,14 @@ begin
       place := array[source.number, 0];
     end if;
 
+    -- The chunk ends at the 2,000th row. `last` is null if fewer rows are left.
     if source.key is not null then
       execute format('select %1$I from %2$s where %1$I > $1 order by 1 offset 1999 limit 1',
         source.key, source.id)
         into last using place[2];
     end if;
 
+    -- `mentions_sql` lists the five parameters.
     execute source.query into mentions
       using pattern, w ->> 'tenant', place[2], coalesce(last, 9223372036854775807),
         not w ?| '{subject,payload}';

@@ -30,8 +30,8 @@ create or replace function {schema}.erasure_rules()
   -- The entries about a whole tenant, its subscriptions and its sources, and those about a key.
   -- The target of a key's entry is `subscription/NAME/TENANT/KEY`. A slash in its tenant is
   -- escaped, except in entries from before schema version 46, so both spellings are tried.
-  -- In the target `subscription/NAME/TENANT/KEY`, `rest` is the last two. `tenant` is the selected
-  -- tenant, plain and escaped, or the entry's own if all tenants are searched.
+  -- Below, `rest` is `TENANT/KEY`, and `tenant` is each spelling of the selected tenant, or the
+  -- entry's own tenant if all are searched.
   ('audit',
     $if$ $3 and (target = 'tenant/' || $1 or strpos(target || ',', ', tenant ' || $1 || ',') > 0
         or substring(target from '^(?:subscription/|jobs of )([^/,]+)') = any($4)
@@ -68,7 +68,8 @@ create or replace function {schema}.erasure_rules()
     $set$name = 'erased-' || id, tenant = null, filter = null,
     former_names = null, settings = '{}', filter_error = null, filter_error_at = null$set$),
 
-  -- Triggers have just saved the old settings of the endpoints and subscriptions.
+  -- The changes above make triggers save the old settings of the endpoints and subscriptions here,
+  -- so this rule comes after them.
   ('routing_history',
     $if$ $3
       and (settings ->> 'tenant' = $1 or source = 'subscription' and key = any($5::text[]))$if$,
@@ -85,8 +86,8 @@ create or replace function {schema}.erasure_rules()
     running_max = null, rate_jobs = null, rate_per_ms = null')
 $$;
 
--- The step `names`: applies `erasure_rules`. It counts first, so that the rows which triggers add
--- are not counted.
+-- The step `names`: applies `erasure_rules`, whose comment lists the parameters $1 to $6. It counts
+-- all rows before it changes any, so that the rows which triggers add are not counted.
 create or replace function {schema}.erase_names(w jsonb,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare

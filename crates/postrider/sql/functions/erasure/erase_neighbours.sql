@@ -30,8 +30,9 @@ $$;
 -- the copies of these errors. The jobs can still be retried.
 --
 -- A neighbour that has expired could be anybody's, so the errors that may quote it are cleared too,
--- in the jobs of the selection's tenant. A dry run counts those only if it `has_found` events or
--- jobs. Otherwise the check of a finished erasure would fail as soon as some job expires.
+-- in the jobs of the selection's tenant. A dry run counts those only if the selection has the
+-- member `has_found`, which `erase` adds when other steps have found events or jobs. Otherwise the
+-- check of a finished erasure would fail as soon as some job expires.
 create or replace function {schema}.erase_neighbours(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -41,14 +42,14 @@ declare
   ids bigint[];
   calls jsonb[];
 begin
-  -- The marks of an erasure are hashes of its selection, which this member must not change.
+  -- The marks of an erasure are hashes of `w`, so `has_found` must not stay in it.
   w := w - 'has_found';
 
   select a.job_id into last from {schema}.job_attempt a where a.job_id > after
     order by a.job_id offset 1999 limit 1;
 
-  -- Each neighbour is looked up, so the chunk also ends with the call that brings their number to
-  -- 2,000.
+  -- Each neighbour is looked up, so the chunk ends earlier if its calls have 2,000 neighbours in
+  -- all. The attempts of one call have the same `ranges`, so `c` has one row for each call.
   select least(last, min(c.first_id)) into last
   from (
     select min(a.job_id) as first_id,
@@ -90,7 +91,8 @@ begin
   select array_agg(f.job_id), array_agg(f.ranges) into ids, calls
   from failed f
   join judged c on c.ranges = f.ranges
-  -- A selected job is cleared as a whole, by the next step.
+  -- A selected job is left to the step `finished`. Any other job's error is cleared if its call had
+  -- a selected job, or an expired neighbour as described above.
   where (f.job_id = any(c.selected_ids)) is not true
     and (c.selected_ids is not null
       or takes_expired
@@ -124,6 +126,7 @@ begin
 
   of_children as (
     update {schema}.group_member m set error = cleared
+    -- `m.job_id > 0` is the predicate of the index `group_member_of_job`.
     where m.job_id = any(ids) and m.job_id > 0 and (m.job_id, m.error) in (table quoting)
   ),
 

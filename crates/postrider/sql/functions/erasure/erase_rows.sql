@@ -18,7 +18,7 @@ begin
   if not (w -> 'dry_run')::boolean then
     delete from {schema}.adoption_row r where r.id = any(ids);
     get diagnostics matches = row_count;
-    -- A row that is set aside meanwhile is inserted anew, so read again.
+    -- A row that was set aside meanwhile has been inserted anew, so the chunk is read again.
     if matches < cardinality(ids) then
       last := after;
     end if;
@@ -43,13 +43,14 @@ begin
   end if;
 
   -- A job in a batch first gets a row of its own.
-  perform {schema}.split_off(ids, null, false, false);
+  perform {schema}.split_off(ids, tokens => null, together => false, waits => false);
   locked_ids := array(
     select j.id from {schema}.job j where j.id = any(ids) and j.cancel_requested_at is null
     order by j.id for update skip locked);
 
-  -- No cancel event may spread the payloads. The setting prevents it for the jobs that end here. A
-  -- running job ends later, so it gets the nil UUID as the id of a cancel event that it has had.
+  -- A cancel event would copy the payload, so none may be recorded. The setting prevents that for
+  -- the pending jobs, which end here. A running job ends later, so its row without a name in
+  -- `job_step` gets the nil UUID as `cancel_event_id`, as if its cancel event existed already.
   perform set_config('postrider.erasing', 'on', true);
   insert into {schema}.job_step as s
       (job_id, name, tenant, started_at, finished_at, check_at, cancel_event_id)
@@ -114,6 +115,8 @@ begin
         and (h.output is not null
           or h.arguments <> 'null'
           or h.headers is not null
+          -- An error that is not cleared yet. A discarded or cancelled job without an error counts
+          -- too, because it must get `[erased]`.
           or coalesce(h.last_error <> '[erased]', h.state <> 'completed')
           or h.id in (select s.job_id from {schema}.job_step s where s.job_id = any(ids))
           or h.id in (
@@ -131,10 +134,10 @@ begin
     where (s.id, s.filter_error) in (
       select h.subscription_id, h.last_error from {schema}.job_history h where h.id = any(ids));
 
-  -- The jobs' steps are deleted, except those that link to children, which later chunks must still
-  -- find. These get the mark, and stay until `erase_waits`, or for the 30 days in which an
-  -- interrupted erasure can be continued. A job whose event has expired may be a stranger's, so its
-  -- links go too.
+  -- The jobs' steps are deleted, except the links to children, which later chunks must still find.
+  -- A link gets the `link_mark`, and stays until `erase_waits`, or for the 30 days in which an
+  -- interrupted erasure can be continued. A job whose event has expired may be another customer's,
+  -- so its links are deleted too, and select no children.
   with links as (
     update {schema}.job_step s
     set selection = jsonb_build_object('erasure', {schema}.link_mark(w)), digests = null,
@@ -152,7 +155,8 @@ begin
 
   if deletes then
     perform {schema}.split_off_completed(ids);
-    -- A timer's key goes with its row. Without it, a repair would give that row another job.
+    -- A timer's key is left to the timer, because a repair would give a row without a key another
+    -- job.
     delete from {schema}.unique_key u where u.job_id = any(ids) and u.timer_time is null;
     delete from {schema}.job_history h where h.id = any(ids);
     delete from {schema}.job_attempt a where a.job_id = any(ids);
@@ -187,8 +191,9 @@ begin
 end
 $$;
 
--- The step `copies`: clears the errors that outlive their job, which alone says whose they are.
--- These are why a key is held, and the last error of a filter. The key stays held.
+-- The step `copies`: clears two copies of a job's error that can outlive the job: the reason why a
+-- key is held, and the last error of a subscription's filter. Without the job, nothing says whose
+-- data such a copy has. The key stays held.
 create or replace function {schema}.erase_copies(w jsonb, out last bigint, out counts jsonb)
   language plpgsql as $$
 declare

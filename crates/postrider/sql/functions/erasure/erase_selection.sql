@@ -7,7 +7,8 @@
 --                     `not w ?| '{subject,payload}'` tests.
 --   delete            whether rows are deleted, and not only cleared
 --   dry_run           whether they are only counted
---   last_seq          that of the last event to erase
+--   last_seq          the `seq` of the last event to erase; later events are *too new*
+--   has_found         only for `erase_neighbours`, which explains it
 --
 -- Each step of an erasure gets the selection, and reads a *chunk* of 2,000 rows above the id
 -- `after`. It returns the `last` id read, its `counts`, and what it `waits_for` if the same rows
@@ -16,6 +17,8 @@
 --
 -- Clearing a row removes what selected it. So an erasure leaves *marks*, which are hashes of its
 -- selection, for its later steps to find.
+--
+-- An erasure's *check* is the dry run that comes after it, and must find nothing.
 
 -- Returns the mark on the workflow steps that link an erased job to its children, and on its
 -- discard or cancel event. It is the same whether the erasure clears or deletes, so that any check
@@ -32,9 +35,12 @@ create or replace function {schema}.erasure_mark(w jsonb) returns text language 
     else 'true' end
 $$;
 
--- Returns whether the selection covers an event or an enqueued job. An event that was selected by
--- its payload is afterwards recognized by the header that replaced it, and the discard or cancel
--- event of a selected job by its mark. The planner inlines this.
+-- Returns whether the selection covers an event or an enqueued job. Callers pass null for what a
+-- row lacks, such as the `subject` and `headers` of a job, and the result may be null for false.
+--
+-- An event that was selected by its payload is recognized by its `erasure_mark` once the payload is
+-- cleared. The discard or cancel event of a selected job is recognized by its `link_mark`. The
+-- planner inlines this function.
 create or replace function {schema}.is_selected(
   w jsonb, tenant text, subject text, key text, data jsonb, headers jsonb) returns boolean
   language sql immutable as $$
@@ -48,7 +54,8 @@ create or replace function {schema}.is_selected(
 $$;
 
 -- Returns whether an event is too new for an erasure. A discard or cancel event never is, because
--- it copies an older payload. Once it is cleared, only the header `postrider-erased` shows that.
+-- it copies an older payload. Clearing removes the header that shows it to be one, so no cleared
+-- event is too new either.
 create or replace function {schema}.is_too_new(w jsonb, seq bigint, headers jsonb) returns boolean
   language sql immutable as $$
   select seq > (w -> 'last_seq')::bigint
@@ -71,7 +78,9 @@ declare
   is_whole_tenant boolean := not w ?| '{subject,payload}';
   deleted_names text[] := {schema}.former_subscriptions(w);
 begin
-  -- `has_result` is whether a job has anything of its own to erase.
+  -- The next chunk of each table. `job_chunk` adds `id`, `event_seq`, `event_occurred_at` and
+  -- `tenant` to the `columns`. The last column, `has_result`, is whether a job has anything of its
+  -- own to erase: an output, an error, earlier attempts or steps.
   with recursive unfinished as (
     {job_chunk(
       table => job,
@@ -93,22 +102,24 @@ begin
       jobs_max => 2000)}
   ),
 
-  -- The chunk.
+  -- The chunk of `source`. The other table is not read.
   scanned as materialized (
     select * from unfinished where source = 'job'
     union all
     select * from finished where source = 'job_history'
   ),
 
-  -- The links from each child in the chunk to its parent, and on up to the first ancestor. `mark`
-  -- is this erasure's if the parent is known to be selected without looking at it. A whole tenant
-  -- needs no links, because they stay within it.
+  -- The links from each child in the chunk to its parent, and on up to the first ancestor. `l` is
+  -- the row of `step_of_child`, from the parent's step and the children's group. `mark` equals
+  -- `link_mark(w)` if the parent is known to be selected without looking at it. A whole tenant
+  -- needs no links, because a child has its parent's tenant.
   lineage as (
     select j.id, l.parent_id,
       case
         when (hashtextextended(w ->> 'subject', 0) = any(l.owner_hashes)) is not true
           then l.selection ->> 'erasure'
-        -- The hash may be that of an event that is too new. Then the parent exists, and decides.
+        -- The group has the subject's hash, but perhaps from an event that is too new. In that case
+        -- the parent still exists, and `chosen` judges it.
         when exists (
           select from {schema}.event e
           where e.seq > (w ->> 'last_seq')::bigint and e.occurred_at <= l.began_at
@@ -125,7 +136,8 @@ begin
     from lineage k, lateral ({step_of_child(child => k.parent_id)}) l
   ),
 
-  -- An ancestor whose event has expired may be a stranger's, so it selects no children.
+  -- The ancestors that still exist. One whose event has expired may be another customer's, so
+  -- `has_result` is false for all, which keeps `chosen` from selecting that one.
   ancestors as (
     select a.*, false as has_result
     from (select distinct k.parent_id as id from lineage k) p,
@@ -159,6 +171,7 @@ begin
           and (j.arguments ->> 'about' = any(deleted_names)
             or j.arguments #>> '{details,tenant}' = w ->> 'tenant')
 
+      -- The job is another tenant's, or its event is too new.
       when j.tenant <> w ->> 'tenant'
         or j.event_seq > (w -> 'last_seq')::bigint and {schema}.is_too_new(w, j.event_seq,
           (select e.headers from {schema}.event_at(j.event_seq, j.event_occurred_at) e))
@@ -177,6 +190,7 @@ begin
     end
   ),
 
+  -- The children of the chosen or marked parents, and all their descendants.
   descendants as (
     select k.id from lineage k
     where k.parent_id in (select c.id from chosen c where c.is_ancestor)

@@ -5,8 +5,9 @@
 -- the parent's step is gone. The condition `m.job_id > 0` lets a query use the partial index
 -- `group_member_of_job`.
 
--- The step `groups`: ends the selected groups without the event that cancelling their jobs would
--- cause. A group of children causes none, so it ends here only if it is to lose its name.
+-- The step `groups`: finishes the selected groups, so that cancelling their jobs does not record a
+-- group's event. A group of children has no such event, so it is finished here only if the erasure
+-- deletes, which also takes each group's name away.
 create or replace function {schema}.erase_groups(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -59,7 +60,8 @@ begin
     return;
   end if;
 
-  -- Skips ahead to the first job with such an event. A job's row without a name has their ids.
+  -- Skips ahead to the first job with such an event. The ids of a job's discard and cancel events
+  -- are in its row of `job_step` with the empty name.
   select case count(*) when 2000 then max(s.job_id) end, min(s.job_id) filter (where s.has_event)
     into last, first_job
     from (
@@ -123,7 +125,7 @@ begin
   select array_agg(s.job_id), array_agg(s.name) into ids, names
     from {schema}.job_step s, {schema}.copied_event(s) e(event)
     where s.job_id > after and s.job_id <= coalesce(last, 9223372036854775807)
-      -- The step is a wait, and has not lost its subject to an erasure yet.
+      -- The step has a subject, so it is a wait, and no erasure has removed that subject yet.
       and (s.subject_hash is not null or s.subject <> 'erased')
       and s.kind is distinct from 'children'
       and (deletes or not e.event -> 'headers' ? 'postrider-erased')
@@ -131,7 +133,8 @@ begin
       and exists (
         select from (values (s.tenant), (e.event ->> 'tenant')) t(tenant)
         where {schema}.is_selected(w, t.tenant, s.subject, e.event ->> 'key', e.event -> 'data',
-          -- Only the event itself has the mark of `erase_end_events`, and not its copy.
+          -- The headers for `is_selected`. They are read from the stored event, because
+          -- `erase_end_events` does not mark the wait's copy.
           case when e.event -> 'headers' ?| '{postrider-discarded-job,postrider-cancelled-job}'
             then (
               select o.headers - 'postrider-erased'
@@ -152,7 +155,8 @@ begin
       listed_up_to = null
     where s.job_id = any(ids) and (s.job_id, s.name) in (select * from unnest(ids, names));
 
-  -- A step with a mark goes if that is this erasure's. Any other goes if its job has expired.
+  -- Deletes the links that this erasure has marked, and keeps those of other erasures. For a step
+  -- without a mark the comparison is null, and the step is deleted if its job has expired.
   delete from {schema}.job_step s
     where s.job_id > after and s.job_id <= coalesce(last, 9223372036854775807)
       and coalesce(s.selection ->> 'erasure' = {schema}.link_mark(w),
@@ -161,9 +165,9 @@ begin
 end
 $$;
 
--- Clears the results that are kept for the parents of these jobs. An output of null says nothing,
--- so it stays. An error becomes `[erased]` and not null, because the parent may have seen the
--- failure before a retry succeeded.
+-- Clears the results that are kept for the parents of these jobs. An output that is the JSON null
+-- reveals nothing, so it stays. An error becomes `[erased]` and not null, because the parent may
+-- have seen the failure before a retry succeeded.
 create or replace function {schema}.clear_child_results(ids bigint[]) returns void
   language sql as $$
   update {schema}.group_member m

@@ -1,10 +1,12 @@
 -- How a move finds its tenant's jobs in batches, whose rows name only their first job's tenant.
 
 -- Returns the moving tenant's jobs in the next batches of the table `source`, which is `job` or
--- `job_history`. `last` is the last batch read, or null if none is left.
+-- `job_history`. `m` is the move. `last` is the id of the last batch read, or null if none is left.
 create or replace function {schema}.tenant_batch_window(m {schema}.tenant_move, source text,
   out last text, out ids bigint[]) language plpgsql as $$
 begin
+  -- Reads the batches above the id $1, until they have $2 jobs in all. `before` is the number of
+  -- jobs in the earlier batches. $3 and $4 are the moving tenant and its shard.
   execute format('with scanned as materialized (
         select * from (
           select t.id, t.batch, t.batch_size,

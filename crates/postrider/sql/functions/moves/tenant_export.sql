@@ -4,6 +4,8 @@
 -- An *export* is a JSON object with `rows` of one `kind`. Each row is a pair of its id and its
 -- *copy*, and the id is null where nothing refers to the row. In a copy, a JSON column goes as
 -- text, so that a JSON null stays distinct from an SQL null.
+--
+-- The parameter `m` is the move's row. `tenant_hold.sql` lists the steps of a move.
 
 -- Returns whether a finished job of the moving tenant goes with it.
 create or replace function {schema}.tenant_history_moves(h {schema}.job_history) returns boolean
@@ -13,8 +15,8 @@ create or replace function {schema}.tenant_history_moves(h {schema}.job_history)
     and {schema}.tenant_subscription_moves(h.subscription_id)
 $$;
 
--- Returns an error of a job for its copy. One that a batch handler gave may quote other tenants,
--- whose erasure would not find it in the target.
+-- Returns a job's error as its copy gets it. An error from a call with several jobs is replaced,
+-- because it may quote other tenants, whose erasure would not find it in the target.
 create or replace function {schema}.tenant_error(job_id bigint, error text) returns text
   language plpgsql stable as $$
 begin
@@ -87,6 +89,7 @@ declare
     where f.seq = e.seq and f.occurred_at = e.occurred_at);
   data text := e.data;
 begin
+  -- The payload goes as text, so it is not converted with the row.
   e.data := null;
   return to_jsonb(e) || jsonb_build_object(
     'data', data,
@@ -158,7 +161,7 @@ begin
 end
 $$;
 
--- Returns the pairs for the first of these `ids`, up to about 4 MB. The ids must be ascending.
+-- Returns the pairs for as many of these `ids` as fit into about 4 MB. The ids must be ascending.
 create or replace function {schema}.tenant_rows(kind text, ids bigint[]) returns jsonb[]
   language plpgsql as $$
 declare
@@ -174,7 +177,8 @@ declare
   bytes bigint := 0;
   copy jsonb;
 begin
-  -- One scan finds the events, since a lookup by `seq` alone would probe every partition.
+  -- One scan finds the events, since a lookup by `seq` alone would probe every partition. The
+  -- cursor's `is true` keeps its list of ids from becoming such lookups.
   if kind = 'event' then
     open events;
     fetch events into next_event;
@@ -292,7 +296,7 @@ begin
       select * into last, ids from {schema}.tenant_window(m, m.pass);
       pairs := {schema}.tenant_rows(kind, ids);
 
-      -- The page was full before the window's end.
+      -- The page was full before all `ids` were read, so the next starts after its last row.
       if cardinality(pairs) < cardinality(ids) then
         last := ids[cardinality(pairs)];
       end if;

@@ -20,7 +20,7 @@ $$;
 
 -- A trigger that refuses a change which a move would lose. In the move's source, that is any change
 -- of the tenant's endpoints, secrets, webhook sources and groups after the switch. In the target,
--- it is a change of an endpoint from a plan file, which the copy replaces.
+-- it is a change of an endpoint from a plan file, because the copy will replace that endpoint.
 create or replace function {schema}.refuse_change_in_move() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
@@ -28,6 +28,7 @@ declare
   changed_tenant text;
   changed_endpoint_id bigint;
 begin
+  -- No move is under way, or the change is the move's own.
   if m.id is null or current_setting('postrider.moving', true) = 'on' then
     return null;
   elsif tg_table_name = 'endpoint_secret' then

@@ -8,8 +8,12 @@
 -- a writer with an old snapshot would not see the move's row. The move's own statements bypass
 -- the triggers by setting `postrider.moving`.
 --
+-- A move takes a tenant from its *source* database to a *target*. From the *switch* on, the source
+-- refuses the tenant's new work, and the tenant's rows are copied.
+--
 -- `src/admin/tenant_move.rs` runs the steps of a move. Each is a function `tenant_STEP`, which
--- takes and returns JSON. A parameter named `plan` is the move's row as JSON.
+-- takes and returns JSON. A parameter named `plan` is the move's row as JSON, and `m` is that row
+-- itself. A *plan file* is something else: a file of declarations that every database gets.
 --
 --   Step                 Database  File
 --   standing, survey     both      tenant_survey.sql
@@ -59,8 +63,9 @@ create or replace function {schema}.tenant_held_events() returns setof {schema}.
   where f.retry_at = 'infinity' and f.poisoned_at is null and not f.is_behind
 $$;
 
--- Holds an event. Relays set an event aside behind an earlier failure of its key if that is of an
--- ordered type. The empty type keeps them from doing so with the events that are released first.
+-- Holds an event. Its row in `fanout_failure` gets the empty type: relays set an event aside behind
+-- an earlier failure of its key only if that failure has an ordered type, and the events that are
+-- released first must not wait behind those that are still held.
 create or replace function {schema}.tenant_hold_event(
   seq bigint, occurred_at timestamptz, tenant text, key text)
   returns void language sql as $$
@@ -130,14 +135,15 @@ end
 $$;
 
 -- Makes the triggers match the unfinished move, or drops them if there is none. `tenant_hold` fires
--- for new work, and `tenant_seal` for changes of what may have been copied. A try waits for all
--- earlier writers, but at most 100 ms, because new writers queue behind it.
+-- for new work, and `tenant_seal` for changes of what may have been copied. Each of ten tries waits
+-- for the earlier writers, but at most 100 ms, because new writers queue behind it.
 create or replace function {schema}.tenant_put_triggers() returns void
   language plpgsql set lock_timeout = '100ms' as $$
 declare
   m {schema}.tenant_move := {schema}.tenant_moving();
 
-  -- The end of each trigger's definition: the rest of its `when (`, and its function.
+  -- The end of each trigger's definition, which is %2$s below: the last condition of its `when (`,
+  -- the closing parenthesis, and its function.
   action text := format('current_setting(''postrider.moving'', true) is distinct from ''on'')
       execute function %s.tenant_hold(%L, %L, %L, %L)',
     {schema_literal},

@@ -27,8 +27,8 @@ declare
   copied {schema}.source := jsonb_populate_record(null::{schema}.source, copy);
   is_first boolean;
 begin
-  -- A source has no id, so its name's hash stands for the old one. The new id is 1 if this move
-  -- creates the source, and `tenant_cancel` must delete it again.
+  -- A source has no id, so its name's hash stands for `old_id`. `new_id` is a flag: 1 if this move
+  -- creates the source, so that `tenant_cancel` must delete it again, and otherwise 0.
   insert into {schema}.tenant_move_row
     values ('source', hashtextextended(copied.name, 0),
       (not exists (select from {schema}.source s where s.name = copied.name))::integer)
@@ -62,7 +62,8 @@ begin
     where jsonb_build_array(a.file, a.name) = copy -> 'planned' and planned.tenant = copied.tenant;
 
   if found then
-    -- Sets every column but the id, whichever columns the table has.
+    -- Sets every column but the id, whichever columns the table has. %2$s is the list of those
+    -- columns, and $1 the copied row.
     execute format(
         'update %1$s.endpoint p set (%2$s) = (select %2$s from (select ($1).*) c) where '
         'p.id = ($1).id',
@@ -119,8 +120,9 @@ begin
     return;
   end if;
 
-  -- The known key is that of the same event, from the tenant's earlier stay, or that of a held
-  -- repetition.
+  -- The known key is replaced in two cases. With the same time, it is this event's own key, from
+  -- the tenant's earlier stay in this database. With the same content and a held event, it belongs
+  -- to a repetition, whose event is deleted.
   select * into known from {schema}.record_key o where o.id = k.id for update;
   if known.occurred_at = k.occurred_at
       or known.content_hash = k.content_hash
@@ -133,8 +135,8 @@ end
 $$;
 
 -- Imports an event, holds it, and returns its new `seq`. An event that was fanned out is held too,
--- so that retention keeps it until its jobs arrive. Its fan-out lists the job 0 until then, and has
--- the routing version 0, because no routing here has decided it.
+-- so that retention keeps it until its jobs arrive. Until then, its fan-out has 0 for each job's
+-- id. The fan-out's routing version is 0, because no routing here has decided it.
 create or replace function {schema}.tenant_import_event(copy jsonb) returns bigint
   language plpgsql as $$
 declare
@@ -182,8 +184,8 @@ begin
 end
 $$;
 
--- Inserts the step `w` of the imported job `j`. Its lease and the position of its search mean
--- nothing here, so an open wait searches from the start, and a condition is checked again.
+-- Inserts the step `w` of the imported job `j`. The step's lease and the position of its search
+-- mean nothing here, so an open wait searches from the start, and a condition is checked again.
 create or replace function {schema}.tenant_import_step(j {schema}.job, w {schema}.job_step)
   returns void language plpgsql as $$
 declare
@@ -218,7 +220,8 @@ begin
 end
 $$;
 
--- Inserts a job's attempts, steps and log, and names it in its event's fan-out.
+-- Inserts the attempts, steps and log of the imported job `j`, and enters the job's new id in its
+-- event's fan-out.
 create or replace function {schema}.tenant_import_job_parts(j {schema}.job, copy jsonb) returns void
   language plpgsql as $$
 declare
@@ -253,8 +256,8 @@ end
 $$;
 
 -- Imports a job, and returns its new id. An unfinished job gets its lane when it is released.
--- Returns null for a delivery whose endpoint is gone, and for an unfinished one whose event is
--- gone.
+-- Returns null for a webhook delivery whose endpoint is gone, and for any unfinished job whose
+-- event is gone.
 create or replace function {schema}.tenant_import_job(copy jsonb) returns bigint
   language plpgsql as $$
 declare
@@ -320,7 +323,8 @@ begin
 end
 $$;
 
--- Imports a member of the group with this new id.
+-- Imports a member of the group whose new id is `group_id`. That is null if the group was not
+-- copied, and then no member is inserted.
 create or replace function {schema}.tenant_import_member(copy jsonb, group_id bigint) returns void
   language plpgsql as $$
 declare
@@ -364,8 +368,9 @@ create or replace function {schema}.tenant_import_group(copy jsonb) returns bigi
 declare
   copied {schema}.job_group := jsonb_populate_record(null::{schema}.job_group, copy);
 begin
-  -- Two groups of that name give way to the copy: a finished one, which a move by version 0.1.1
-  -- left behind, and an empty one, which a repeated `close_group` has created for a finished group.
+  -- A group of the same name is deleted in two cases: it is finished, so a move by version 0.1.1
+  -- left it behind; or it is empty while the copy is finished, so a repeated `close_group` has
+  -- created it.
   with left_behind as (
     delete from {schema}.job_group o
     where o.tenant = copied.tenant and o.name = copied.name
@@ -464,12 +469,15 @@ declare
   left_at timestamptz := (
     select max(o.finished_at) from {schema}.tenant_move o where o.tenant_hash = m.tenant_hash);
 begin
+  -- A webhook source that the export lacks, if it dates from the earlier stay or this move has
+  -- copied it. Each `p` is a pair of id and copy, so `{1,name}` is the copy's name.
   delete from {schema}.source s
     where export ->> 'kind' = 'source' and {schema}.tenant_moves(s.tenant, m.tenant, m.shard)
       and s.name not in (select p #>> '{1,name}' from jsonb_array_elements(export -> 'rows') p)
       and (s.updated_at < left_at
         or {schema}.tenant_new_id('source', hashtextextended(s.name, 0)) is not null);
 
+  -- An endpoint of a plan file that dates from the earlier stay, and that no copy has replaced.
   delete from {schema}.endpoint n using {schema}.applied a
     where export #>> '{next,pass}' = 'copied' and a.endpoint_id = n.id and n.created_at < left_at
       and {schema}.tenant_moves(n.tenant, m.tenant, m.shard)
@@ -498,7 +506,8 @@ begin
     if id is null and pair.copy <> 'null' then
       id := {schema}.tenant_import_row(kind, pair.copy);
 
-      -- The note of an unfinished job has its place in the source's order, in which it is released.
+      -- Notes the new id. An unfinished job also gets its `place` in the source's order, because
+      -- `tenant_pass_thaw_copied_jobs` releases the jobs in that order.
       insert into {schema}.tenant_move_row
         select kind, pair.old_id, id,
           case when pair.copy ->> 'state' = 'pending' then coalesce(

@@ -2,8 +2,8 @@
 --
 -- Nothing of the tenant stays that could run again, or that an erasure would have to find twice.
 
--- Ends the held jobs that have moved. `plan` has their pairs of old and new id in `jobs`. A job
--- loses its data, and its error says where it has gone.
+-- Ends the held jobs that have moved. `plan` has the member `jobs`, with a pair of old and new id
+-- for each. A job loses its data, and its error says where it has gone.
 create or replace function {schema}.tenant_end_jobs(plan jsonb) returns jsonb language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
@@ -28,7 +28,7 @@ begin
 
   select array_agg(e.id) into ids from emptied e;
 
-  perform {schema}.cancel_or_stop(id, 'moved', null, now()) from unnest(ids) id;
+  perform {schema}.cancel_or_stop(id, 'moved', words => null, at => now()) from unnest(ids) id;
   perform {schema}.tenant_delete_job_parts(ids);
   return null;
 end
@@ -89,6 +89,7 @@ declare
   pairs jsonb[];
 begin
   select * into last, pairs from {schema}.tenant_member_rows(m);
+  -- Each `p` is a pair as `tenant_export.sql` describes it, whose element 1 is the member's row.
   delete from {schema}.group_member b using unnest(pairs) p
     where (b.group_id, b.job_id) = ((p #>> '{1,group_id}')::bigint, (p #>> '{1,job_id}')::bigint);
 end
@@ -118,8 +119,8 @@ begin
 end
 $$;
 
--- Clears the errors of other tenants that may quote this one, since a later erasure could not tell.
--- It runs that step of an erasure, for all events of the tenant.
+-- Clears the errors of other tenants' jobs that may quote this tenant, since a later erasure could
+-- not tell that they do. It runs an erasure's step `neighbours`, for all events of the tenant.
 create or replace function {schema}.tenant_pass_clear_neighbours(
   m {schema}.tenant_move, out last text, out waits_for text)
   language sql as $$
@@ -227,7 +228,7 @@ create or replace function {schema}.tenant_pass_delete_limits(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 begin
-  perform {schema}.limit_backlog(l.scope, l.name, null) from {schema}.backlog_limit l
+  perform {schema}.limit_backlog(l.scope, l.name, backlog_max => null) from {schema}.backlog_limit l
     where l.scope = 'tenant' and {schema}.tenant_moves(l.name, m.tenant, m.shard);
 end
 $$;

@@ -1,14 +1,16 @@
 -- Runs the steps of a move in short transactions, and has the two steps that come before the copy:
 -- `tenant_freeze` and `tenant_switch`.
 --
--- A step is a list of *passes*. A pass is a function `tenant_pass_NAME` that reads the next rows
--- after the move's `after_key`. It returns the `last` key that it read, which is null at its end,
--- or what it `waits_for` if the same rows must be read again. A pass that needs no key returns ''
--- to be called again. The move's row keeps the progress, so any command can continue.
+-- A step is a list of *passes*. A pass is a function `tenant_pass_NAME` that gets the move's row
+-- `m`, and reads the next rows after `m.after_key`. It returns the `last` key that it read, which
+-- is null at its end, or what it `waits_for` if the same rows must be read again. A pass that needs
+-- no key returns '' to be called again. The move's row keeps the progress, so any command can
+-- continue. `tenant_hold.sql` lists the steps, and explains how work is held.
 
--- Continues a step. Returns null at its end, and otherwise what it waits for. If the plan has the
--- member `in_steps`, it calls a pass only once, and returns 'more rows' unless that was the end.
--- Without it, as when an operator calls `tenant_cancel` by hand, it does the whole step.
+-- Continues a step. Returns null at the step's end, and otherwise what the step waits for. If
+-- `plan` has the member `in_steps`, it calls a pass only once, and returns 'more rows' unless that
+-- ended the step. Without `in_steps`, as when an operator calls `tenant_cancel` by hand, it does
+-- the whole step.
 create or replace function {schema}.tenant_advance(plan jsonb, passes text[]) returns jsonb
   language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
@@ -24,7 +26,7 @@ begin
     if not found then
       return null;
     elsif (m.pass = any(passes)) is not true then
-      -- The stored pass belongs to an earlier step.
+      -- No pass is stored, or one of an earlier step.
       m.pass := passes[1];
       m.after_key := null;
     end if;
@@ -55,8 +57,9 @@ create or replace function {schema}.tenant_window(
   m {schema}.tenant_move, source text, out last text, out ids bigint[])
   language plpgsql as $$
 begin
-  -- `tenant_moves` may be costly, so it is called once for each tenant. The first bound is the
-  -- smallest bigint, because the ids of lanes can be negative.
+  -- Reads $2 rows whose id, the column %3$I, is above $1. At first $1 is the smallest bigint,
+  -- because the ids of lanes can be negative. $3 and $4 are the moving tenant and its shard.
+  -- `tenant_moves` may be costly, so `offset 0` has it called only once for each tenant.
   execute format(
       'with scanned as materialized (
         select t.%3$I as id, t.tenant from %1$s.%2$I t where t.%3$I > $1 order by 1 limit $2
@@ -101,7 +104,8 @@ begin
     order by o.seq for update of o
   ) locked;
 
-  -- Holds the failing and poisoned events, also those that a relay has set aside meanwhile.
+  -- Holds the failing and poisoned events, also those that a relay has set aside meanwhile. An
+  -- event with the empty type is held already; see `tenant_hold_event`.
   update {schema}.fanout_failure f
     set retry_at = 'infinity', is_behind = false, poisoned_at = null, attempts = 0, type = ''
     where f.seq >= coalesce(lowest, 0) and f.seq < below and f.type is distinct from ''
@@ -131,6 +135,7 @@ create or replace function {schema}.tenant_unheld_jobs(ids bigint[]) returns set
   where j.id = any(ids)
     and j.due_at < (select {schema}.tenant_horizon())
     and {can_move(row => j)}
+    -- `is true` keeps the list of subscriptions from becoming a join.
     and (j.subscription_id in (
       select s.id from {schema}.subscription s
       where {schema}.tenant_subscription_moves(s.id))) is true

@@ -1,9 +1,10 @@
 -- Releases the work that a move holds: in the target at its end, and in the source if it is
 -- cancelled. `tenant_passes.sql` explains the passes.
 --
--- Jobs are released before events, whose new jobs must come after them. Copies are released before
--- the work that began here. That work is newer but may have lower numbers, so all of it is numbered
--- anew. In the names of functions, to *thaw* is to release.
+-- Jobs are released before events, because the jobs that those events create must come later.
+-- Copies are released before the work that began in this database. That work is newer but may have
+-- lower numbers, so released jobs and events get new places and seqs. In the names of functions, to
+-- *thaw* is to release.
 
 -- Releases the held jobs among `ids`, and gives them their places in this order.
 create or replace function {schema}.tenant_thaw_jobs(m {schema}.tenant_move, ids bigint[])
@@ -16,8 +17,10 @@ begin
         coalesce(h.key, (select e.key from {schema}.event_at(h.event_seq, h.event_occurred_at) e))))
         as lane_id,
 
-      -- Only a job with an order has a place. It keeps that in the source, and also if an operator
-      -- has retried it, so that it stays at the front.
+      -- Only a job of an ordered subscription, which has a `lane_on_failure`, gets a place. In the
+      -- source it keeps its old place. In the target it keeps that only if it has
+      -- `attempts_before`, as after an operator's retry, so that it stays at the front. Otherwise
+      -- its place is its event's `seq`, or a new number if it was enqueued.
       case when h.lane_on_failure is not null then coalesce(
         case when not m.is_target or h.attempts_before is not null then h.place end,
         h.event_seq,
@@ -221,8 +224,8 @@ begin
 end
 $$;
 
--- Releases up to `most` of the jobs and of the events that are still held, or all for null. Returns
--- whether more may be left.
+-- Releases up to `most` of the jobs and of the events that are still held, and returns whether more
+-- may be left. If `most` is null, it releases all and returns null.
 create or replace function {schema}.tenant_thaw_rest(m {schema}.tenant_move, most integer)
   returns boolean language plpgsql as $$
 declare
@@ -236,9 +239,10 @@ begin
 end
 $$;
 
--- Catches up with the writers, and ends the move. They wait only for the last few rows, at the
--- locks that the change of triggers takes on `owed` and `job`. Every writer takes its own lock on
--- that table before it draws a number, so those that wait are numbered after these rows.
+-- Catches up with the writers, and ends the move. The last few rows are released under the locks
+-- that `tenant_put_triggers` takes on `owed` and `job`, and only then do writers wait. A writer
+-- locks `owed` or `job` before it draws a number, so the waiting writers get higher numbers than
+-- the released rows.
 create or replace function {schema}.tenant_pass_finish(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -250,7 +254,7 @@ begin
 
   update {schema}.tenant_move u set finished_at = now(), tenant = null where u.id = m.id;
   perform {schema}.tenant_put_triggers();
-  perform {schema}.tenant_thaw_rest(m, null);
+  perform {schema}.tenant_thaw_rest(m, most => null);
   delete from {schema}.tenant_move_claim;
 end
 $$;
@@ -267,7 +271,7 @@ end
 $$;
 
 -- Releases the held work, deletes the webhook sources that the move has created, and forgets the
--- move. `tenant_import_source` has noted those with the new id 1.
+-- move. `tenant_import_source` has noted each source that it created with a `new_id` of 1.
 create or replace function {schema}.tenant_cancel(plan jsonb) returns jsonb language plpgsql as $$
 declare
   unfinished jsonb;

@@ -1,4 +1,5 @@
--- What a move asks each database before it holds anything.
+-- What a move asks each database before it holds anything. `tenant_hold.sql` lists the steps of a
+-- move, and explains `plan`.
 
 -- On a Citus coordinator: returns the tenant's shard and its node. Null: this database routes
 -- nothing.
@@ -66,7 +67,9 @@ create or replace function {schema}.tenant_obstacle(moving text, shard bigint) r
   language plpgsql as $$
 begin
   return coalesce(
-    -- A replay's jobs get their replay's id from this database, and inboxes need it.
+    -- An unfinished replay of this tenant or of all. A replay's jobs get the replay's id from this
+    -- database, and inboxes need that id. A replay that is `finishing` creates no more jobs, so it
+    -- counts only while the tenant has some.
     (select format('the end or the cancellation of replay %s', r.id)
      from {schema}.replay r
      where r.finished_at is null
@@ -88,8 +91,9 @@ begin
 end
 $$;
 
--- Returns what the two databases compare, besides their declarations. `plain_types` are those that
--- a relay would declare as they are here, when it meets their first event.
+-- Returns what the two databases compare, besides their declarations. `plain_types` need not be
+-- declared in the other database: on meeting the first event of such a type, a relay declares it
+-- just as it is declared here.
 create or replace function {schema}.tenant_survey(plan jsonb) returns jsonb language plpgsql as $$
 declare
   moving text := plan ->> 'tenant';

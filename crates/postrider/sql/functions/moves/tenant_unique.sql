@@ -1,8 +1,9 @@
 -- Takes the keys of unique jobs along when their tenant moves.
 --
--- A key's `hash` contains the id of its kind, which differs between databases, and the job's
--- arguments, which may be gone. So each key also has a `portable_hash`, with the kind's name. A
--- copy is stored under that, until an `enqueue` computes both and adopts it.
+-- A key's `hash` is made from the id of its kind, which differs between databases, and the job's
+-- arguments, which may be gone. So each key also has a `portable_hash`, made from the kind's name
+-- instead. A copied key is stored under its portable hash, until an `enqueue` computes both hashes
+-- and moves it; see `adopt_unique_key`.
 
 -- In the source: reads the next unique keys, and returns the hashes of the moving tenant's. `last`
 -- is the last hash read, or null at the end.
@@ -50,9 +51,9 @@ create or replace function {schema}.unique_choices(arguments jsonb) returns seto
   (select c.names from choice c limit 499)
 $$;
 
--- In the source: gives a key from before schema version 63 its portable hash, by trying which of
--- its job's arguments make its hash. It returns the choice that fitted as `unique_by`. The caller
--- passes that in again for the next key, for which it is likely to fit too.
+-- In the source: gives the key `u`, from before schema version 63, its portable hash, by trying
+-- which of its job's arguments make its hash. It returns the choice that fitted as `unique_by`. The
+-- caller passes that in again for the next key, for which it is likely to fit too.
 create or replace function {schema}.tenant_complete_key(
   inout u {schema}.unique_key, inout unique_by text[])
   language plpgsql as $$
@@ -91,8 +92,9 @@ begin
 end
 $$;
 
--- In the source: returns the pairs for the tenant's next unique keys. A key whose portable hash
--- cannot be found is left out. The search for those ends the page after a second.
+-- In the source: returns the pairs for the tenant's next unique keys, as `tenant_export.sql`
+-- describes them. A key whose portable hash cannot be found is left out. Searching for portable
+-- hashes can be slow, so the page ends after a second.
 create or replace function {schema}.tenant_unique_rows(
   m {schema}.tenant_move, out last text, out pairs jsonb[])
   language plpgsql as $$
@@ -160,12 +162,13 @@ begin
   for claim in
     select * from {schema}.tenant_move_claim c order by c.job_id limit {schema}.tenant_rows_max()
   loop
+    -- The pass is called again until no claim is left.
     last := '';
     delete from {schema}.tenant_move_claim c where c.job_id = claim.job_id;
     continue when not exists (select from {schema}.unique_key u where u.hash = claim.portable_hash);
 
-    -- A claim without states has no job. It comes from a timer, whose row needs the copied job no
-    -- more.
+    -- A claim without states has no early job. A timer has left it to cancel the copied job, which
+    -- the timer's row no longer needs.
     if claim.states = '{}' then
       perform {schema}.cancel_waiting_jobs(
           u.job_id || u.earlier_job_ids, 'obsolete', 'its row has changed')
@@ -182,7 +185,8 @@ begin
       from {schema}.unique_key u where u.job_id = early.id;
     delete from {schema}.unique_key u where u.job_id = early.id and u.hash <> claim.portable_hash;
 
-    -- A timer's row was copied with its triggers on, although its time has had its run.
+    -- The early job exists only because a timer's row was copied while its triggers were on: the
+    -- copied key has the same time, and its job is no longer pending.
     if exists (
         select from {schema}.unique_key u
         where u.hash = claim.portable_hash
@@ -194,6 +198,8 @@ begin
       continue;
     end if;
 
+    -- `standing_id` is the job that the early one duplicates, or null if the early job gets the
+    -- key.
     standing_id := {schema}.claim_unique_key(claim.portable_hash, early.id, claim.states,
       claim.unique_for, early.created_at, claim.replaces, claim.portable_hash,
       hashtextextended(early.tenant, 0));

@@ -49,6 +49,7 @@ begin
     where d.events > 5000 and d.day >= (now() - ({schema}.retention_range()).longest)::date
   )
 
+  -- Sums up the days that stay. If they are too large, there is no row, and `days` is null.
   select array(table chosen) into days
   from per_day d
   where d.day not in (table chosen)
@@ -147,8 +148,8 @@ end
 $$;
 
 -- Takes the next step in emptying the default partition: copies 20,000 events or, once the copies
--- are complete, attaches them. That lock is awaited for 50 ms, and is held only while a few
--- thousand events are copied.
+-- are complete, attaches them. Attaching needs an exclusive lock on `event`, which is awaited for
+-- 50 ms, and is held only while a few thousand events are copied.
 --
 -- Returns whether the caller should call again. It returns false if there is nothing to do, if
 -- another process is doing it, or if an open transaction or a lock is in the way.
@@ -165,7 +166,8 @@ declare
   chunk record;
   apart record;
 begin
-  -- The statements below must see what commits while this function waits.
+  -- The statements below must see what commits while this function waits, which needs READ
+  -- COMMITTED. The advisory lock keeps out other callers, and erasures; see `stop_copies`.
   if current_setting('transaction_isolation') <> 'read committed'
     or not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || '.event_default', 11))
   then

@@ -66,14 +66,16 @@ begin
 
   perform {schema}.make_day(parent, column_name, child, day);
 
-  -- A second process waits for this weak lock, before the two could deadlock on the strong ones.
+  -- This lock blocks no writer. A concurrent call waits for it here, and so cannot deadlock with
+  -- this call on the exclusive locks below.
   execute format('lock table %s in share update exclusive mode', default_partition);
   if rows_found > 0 then
     execute format('lock table only %s.%I in access exclusive mode', {schema_literal}, parent);
   end if;
   execute format('lock table %s in access exclusive mode', default_partition);
 
-  -- Deletes through the parent, because that does not fire the trigger `protect_retained`.
+  -- Moves the day's rows, and each batch among them as a whole. It deletes through the parent,
+  -- because that does not fire the trigger `protect_retained`.
   perform {schema}.keep_batches_whole(true);
   execute format(
     'with moved as (delete from %1$s.%2$I where %3$s returning *)
@@ -82,7 +84,8 @@ begin
   get diagnostics rows_moved = row_count;
   perform {schema}.keep_batches_whole(false);
 
-  -- Rows that arrived after the count have moved without the lock that blocks readers.
+  -- Rows arrived after the count, and have moved without the lock that blocks readers. The error
+  -- undoes that.
   if rows_moved > 0 and rows_found = 0 then
     raise lock_not_available using message = 'new rows arrived in the default partition; retry';
   end if;
@@ -131,8 +134,9 @@ declare
 
   wanted record;
 begin
-  -- `empty_net` can begin only if few events would stay behind. Until then, each call moves the
-  -- largest unexpired day that `make_partition` accepts.
+  -- `empty_net` can begin only if few events would stay behind, in which case `net_days` returns
+  -- days. Until then, `is_default_full` is reset, and each call gives the largest unexpired day
+  -- that `make_partition` accepts its partition, as `retained_day`.
   if is_default_full and not exists (select from {schema}.days_apart()) then
     is_default_full := coalesce({schema}.net_days() <> '{}', false);
 

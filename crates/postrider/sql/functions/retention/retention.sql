@@ -81,7 +81,8 @@ end
 $$;
 
 -- Lists up to 100,001 events of a day's copy whose fan-out record is not in the copy. It leaves out
--- the `retained` types, because `day_inventory.owed` lists such events of those.
+-- the events of the `retained` types, because `start_copy` has listed those in
+-- `day_inventory.owed`.
 create or replace function {schema}.copied_without_fanout(day date, retained text[])
   returns bigint[] language plpgsql as $$
 declare
@@ -133,7 +134,7 @@ begin
   end if;
 
   -- Adds the rows of the late events. Fan-out records are copied after the events, so the copy may
-  -- already have that of a late event.
+  -- already have a late event's fan-out record, which then conflicts.
   execute format(
     'insert into %1$s.%2$I select * from %1$s.%3$I e where e.seq = any($1) on conflict do nothing',
     {schema_literal}, parent, name || '_over')
@@ -143,8 +144,9 @@ begin
 end
 $$;
 
--- Returns a job id that divides the jobs of old events: all up to it are visible to the caller's
--- next statement, and all later ones get greater ids. Returns null if the routing lock is busy.
+-- Returns a job id that divides the jobs of existing events in two. Those up to that id are visible
+-- to the caller's next statement, and those that are created later get greater ids. Returns null if
+-- the routing lock is busy.
 --
 -- Such jobs get their ids under the routing lock in share mode. So it is enough to read the
 -- sequence under the exclusive lock.
@@ -165,6 +167,7 @@ $$;
 
 -- Decides whether the pinned events of a day are too many or too large for the default partition.
 -- That is so if they are more than 2,000 or `pinned_max`, or if their payloads exceed 1 MB.
+-- `events` is the name of the day's partition of `event`, or null if it has none.
 create or replace function {schema}.pinned_need_partition(
   day date, events text, pinned_count bigint, pinned_max integer)
   returns boolean language plpgsql as $$
@@ -228,7 +231,8 @@ declare
   unfanned bigint[];
   late bigint[];
 begin
-  -- One caller at a time, so that each sees what the previous one dropped.
+  -- One caller at a time, so that each sees what the previous one dropped. This lock also keeps out
+  -- erasures and moves; see `stop_copies`.
   if not pg_try_advisory_xact_lock(hashtextextended(copy, 11)) then
     return query select 'busy', 0::bigint;
     return;
@@ -275,7 +279,7 @@ begin
   end if;
 
   -- Only a job with a row of its own pins its event, so the day's batches are split first.
-  if {schema}.split_period(lower_bound, upper_bound, 0) then
+  if {schema}.split_period(lower_bound, upper_bound, after => 0) then
     return query select 'more', 0::bigint;
     return;
   end if;
@@ -283,7 +287,8 @@ begin
   select count(*) into pinned_count from {schema}.pinned_events(lower_bound, upper_bound);
   needs_partition := {schema}.pinned_need_partition(day, events, pinned_count, pinned_max);
 
-  -- A copy is not worth making if it would have half of the day or more.
+  -- A copy is not worth making if it would have half of the day or more. $1 is the number of pinned
+  -- events, so the count can stop just above twice that.
   if needs_partition and retained = '{}' then
     execute format(
       'select count(*) <= 2 * $1 from (select from %s limit 2 * $1 + 1) e',
@@ -309,7 +314,9 @@ begin
   if to_regclass(copy) is not null then
     where_not_copied := format('where not exists (select from %s c where c.seq = p.seq)', copy);
 
-    -- Earlier calls may have copied events that are no longer pinned. They count too.
+    -- The copy becomes the day's partition if step 2 said so or a type is retained, which is $1. It
+    -- does so too if it has over 2,000 events, since earlier calls may have copied events that are
+    -- no longer pinned.
     execute format('select $1 or count(*) > 2000 from (select from %s limit 2001) c', copy)
       into needs_partition using needs_partition or retained <> '{}';
 
@@ -344,7 +351,8 @@ begin
       day,
       unfanned || (select i.owed from {schema}.day_inventory i where i.day = expire_event_day.day));
 
-    -- The first kind of late events: those of the jobs that were created since step 2.
+    -- The first kind of late events: those of the jobs that were created since step 2. $1 and $2
+    -- bound the day, and $3 is `last_job_id`.
     execute format(
       'select array(
          select p.seq
@@ -364,14 +372,17 @@ begin
       'lock table %s in share update exclusive mode',
       concat_ws(', ', events, {schema}.partition_of('fanout', day)));
 
-    -- Locking the parent tables is enough, because every writer locks them. Writers wait from the
-    -- first lock on, so the second gets a shorter timeout.
+    -- Locking the parent tables is enough, because every writer locks them. Writers wait as soon as
+    -- `event` is locked, so the lock on `fanout` gets a shorter timeout.
     lock table only {schema}.event in access exclusive mode;
     set local lock_timeout = '5ms';
     lock table only {schema}.fanout in access exclusive mode;
 
     -- The second kind: events that were still being recorded during the copy. Their transactions
     -- have ended now, and those that committed are owed or failing.
+    --
+    -- $1 and $2 bound the day, and $3 has the late events found above. %2$s is the day's partition.
+    -- %3$s is `where_not_copied`, which may be empty, so %4$s is `where` or `and`.
     if events is not null then
       execute format(
         'select $3 || array(

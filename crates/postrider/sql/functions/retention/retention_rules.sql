@@ -96,9 +96,11 @@ declare
     where i.day = start_copy.day and t.key <> all(retained));
   -- The number of expired events that are pinned.
   pinned_count bigint := 0;
-  -- The events that have no fan-out record yet. `expire_event_day` looks for theirs at the end.
+  -- The events that have no fan-out record yet. They are stored as `day_inventory.owed`, and
+  -- `expire_event_day` copies the records that they have got by its last step.
   unfanned bigint[];
 begin
+  -- $1 and $2 bound the day, and $3 has the retained types.
   if expired_count > 0 then
     execute format(
       'select count(*)

@@ -56,6 +56,7 @@ in_history as (
     error => coalesce(j.last_error, 'the subscription was deleted'))}
 )
 
--- Cancelling a batch only splits it, so `looked_at` then asks the caller for another round.
+-- The caller runs this again if `looked_at` reaches `:jobs_max`. Cancelling a batch ends only its
+-- first job and splits off the others, so any batch makes `looked_at` that large.
 select (select count(*) from deleted) as cancelled,
   (select case when count(batch_size) > 0 then :jobs_max else count(*) end from chosen) as looked_at

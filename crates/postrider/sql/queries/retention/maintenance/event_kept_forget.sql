@@ -5,7 +5,7 @@
 --   :seqs   bigint[]       of the events
 --   :times  timestamptz[]  the `occurred_at` of each
 with
--- The events that no job, no retryable job and no replay needs.
+-- The events that no unfinished job, no retryable job and no replay needs.
 unpinned as materialized (
   select m.seq, m.occurred_at
   from unnest(:seqs, :times) m(seq, occurred_at)

@@ -24,7 +24,8 @@ with recursive types(type) as (
   where t.type is not null
 ),
 
--- The oldest expired groups of all types.
+-- The oldest expired groups of all types. A group is kept two days beyond the retention of its
+-- event, which is dropped only with its whole day.
 expired as materialized (
   select g.*
   from types t

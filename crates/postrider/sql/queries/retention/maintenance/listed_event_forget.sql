@@ -20,6 +20,7 @@ deleted as (
   where d.ctid = any(array(
     select x.ctid
     from {schema}.listed_event x
+    -- `seq > 0` is always true. It is the predicate of the index listed_event_age.
     where x.seq > 0
       and x.occurred_at >= coalesce(:scan_bound, '-infinity')
       and x.occurred_at < {now} - (

@@ -13,7 +13,8 @@ of_type as materialized (
   from (select distinct jsonb_object_keys(i.types) as type from {schema}.day_inventory i) t
 ),
 
--- The days whose inventory shows that nothing has expired, is pinned or is being copied.
+-- The days whose inventory shows that no type has expired, no event is pinned, and no copy is being
+-- made. `retention_rules.sql` explains inventories.
 unexpired as materialized (
   select i.day
   from {schema}.day_inventory i

@@ -19,7 +19,8 @@ with due as materialized (
   order by u.looked_at limit :rows_max for update of u skip locked
 ),
 
--- Whether each key can be deleted.
+-- Whether each key can be deleted: none of its jobs is unfinished (`j`), its own job is not in the
+-- history (`h`), and its `kept_until` has passed or is null.
 judged as materialized (
   select d.hash,
     j.id is null
