@@ -2,9 +2,11 @@
 -- `headers`, and up to 0.3.0 the deadline.
 --
 -- Such a function is renamed and not dropped, because calls may be under way, and views and
--- functions of the application may depend on it. Its roles get the new one in the same transaction.
+-- functions of the application may depend on it. The roles that may call it are granted the new
+-- `enqueue` in the same transaction.
 do $$
 declare
+  -- The parameters that both earlier functions have.
   shared constant text := 'text, jsonb, timestamptz, interval, text, integer, text, text, text[],
     text[], interval, interval, interval, integer';
   former record;
@@ -20,14 +22,15 @@ begin
     continue when former.function is null;
 
     if to_regproc({schema_literal} || '.' || former.new_name) is not null then
-      -- The earlier release has installed its function again, which it can after a load without
-      -- rows, because that removes the lock-out.
+      -- The function was renamed before, and the earlier release has installed it again. It can
+      -- after a schema-only dump was restored, because that lacks the rows that lock it out.
       execute format('drop function %s', former.function);
       continue;
     end if;
 
     execute format('alter function %s rename to %I', former.function, former.new_name);
 
+    -- The grantee 0 is PUBLIC.
     for allowed in
       select a.grantee::regrole as role, a.is_grantable
       from pg_catalog.pg_proc p, pg_catalog.aclexplode(p.proacl) a

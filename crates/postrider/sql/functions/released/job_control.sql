@@ -8,8 +8,9 @@ begin
 end
 $$;
 
--- A role that was given one of these functions gets its successor, which the libraries and the
--- function above call now.
+-- A role that may call `job_status` is granted `job_details`, which the libraries call now. One
+-- that may call `cancel_unfinished` is granted `cancel_or_stop`, which that function needs. PUBLIC,
+-- which is the grantee 0, and the owner are left out.
 do $$
 declare
   allowed record;

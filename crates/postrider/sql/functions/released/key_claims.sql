@@ -1,9 +1,10 @@
--- What the statements of version 0.3.0 call to claim from a batched subscription with order. The two
--- that call newer functions have the owner's rights, because that version's role may not call those.
+-- What the statements of version 0.3.0 call to claim from a batched subscription with order.
+-- `claim_batches` and `key_hashes_of_events` have the owner's rights, because they call newer
+-- functions that the role of a 0.3.0 engine may not call.
 
 -- Claims as `claim_by_key` does, and ignores `may_follow` and `has_room`. So a key's next jobs
--- start only after its current lease has ended, which slows a pipelined sink of that version. Claims
--- nothing from a stream that has an owner.
+-- start only after its current lease has ended, which slows a pipelined sink of version 0.3.0.
+-- Claims nothing from a stream that has an owner.
 create or replace function {schema}.claim_batches(
   session uuid, subscription integer, most integer, surplus integer, takes_runs boolean,
   is_sink boolean, since timestamptz, at timestamptz, may_follow bigint[] default '{}',
@@ -13,7 +14,7 @@ create or replace function {schema}.claim_batches(
   from {schema}.claim_by_key(session, subscription, most, surplus, takes_runs, is_sink, since, at)
 $$;
 
--- Returns the hash by which that version tells the keys of a lease apart, and which its fan-outs
+-- Returns the hash by which version 0.3.0 tells the keys of a lease apart, and which its fan-outs
 -- store. It is the lower 31 bits of the id of the key's lane.
 create or replace function {schema}.key_hash(subscription_id integer, tenant text, key text)
   returns integer language sql immutable as $$

@@ -1,7 +1,9 @@
 -- Upgrades the lanes of batched subscriptions with order. Up to version 0.2.0 their keys shared 16
 -- lanes, and in 0.3.0 a key that was set apart had a lane by a hash of 31 bits.
 --
--- This empties those lanes by a change of lanes, and passes their holds to the keys.
+-- This block passes the holds of those lanes to the keys, and empties the lanes by a change of
+-- lanes, which `core/jobs/batch_triggers.sql` explains. The id of an old lane has its subscription
+-- in the upper 32 bits, so it lies between that subscription's `shared_lane` and the next one's.
 do $$
 begin
   -- Today's lanes came with revision 66 of the functions.
@@ -17,7 +19,8 @@ begin
   perform pg_advisory_xact_lock({routing_key});
   lock table {schema}.lane in share row exclusive mode;
 
-  -- Fires the trigger `pass_hold_to_key` for the held lanes among the 16 that were shared.
+  -- Fires the trigger `pass_hold_to_key` for the held lanes among the 16 that were shared. Their
+  -- ids differ from `shared_lane` only in the last four bits.
   update {schema}.lane l set held = l.held
   where l.held is not null and l.id >> 4 = l.subscription_id::bigint << 28;
 

@@ -25,7 +25,7 @@ create or replace function {schema}.set_timer_without_expiry(
   existing_rows boolean default true)
   returns text language sql set search_path = pg_catalog, pg_temp as $$
   select {schema}.set_timer(kind, relation, time_column, before, after, key, tenant, time_zone,
-    include_past, existing_rows, null)
+    include_past, existing_rows, expires_after => null)
 $$;
 
 create or replace function {schema}.timer_preview(
@@ -33,5 +33,5 @@ create or replace function {schema}.timer_preview(
   tenant text, time_zone text, include_past boolean)
   returns text[] language sql security definer set search_path = pg_catalog, pg_temp as $$
   select {schema}.timer_preview(kind, relation, time_column, before, after, key, tenant, time_zone,
-    include_past, null)
+    include_past, expires_after => null)
 $$;

@@ -1,7 +1,8 @@
 -- What inner areas ask about Citus: whether it routes events, whether this database is the
 -- coordinator, and which shard has a tenant.
 
--- Returns `citus_call`, which exists once `postrider citus install` has run.
+-- Returns the *router*: the function `citus_call`, which Citus runs on the node of a tenant. The
+-- result is null until `postrider citus install` has created it.
 create or replace function {schema}.citus_router() returns regprocedure language sql stable as $$
   select p.oid::regprocedure from pg_proc p
   where p.proname = 'citus_call' and p.pronamespace = {schema_literal}::regnamespace
@@ -30,6 +31,7 @@ declare
   router oid := {schema}.citus_router();
   column_type record;
   hash integer;
+  -- Of the tables that are colocated with the router, the one with the oldest shard.
   relation regclass := (
     select s.logicalrelid
     from pg_dist_shard s
@@ -54,9 +56,11 @@ begin
     return null;
   end if;
 
+  -- Hashes the tenant ($1) as a value of that type, with Citus's own function.
   execute format('select worker_hash($1::%s)', column_type.name) into hash using tenant;
 
-  -- The `case` keeps the casts from the shards of other tables, whose bounds may be no integers.
+  -- The `case` repeats the test of the table, so that the casts cannot run first. The bounds of
+  -- another table's shards may not be integers.
   return (
     select s.shardid from pg_dist_shard s
     where s.logicalrelid = relation

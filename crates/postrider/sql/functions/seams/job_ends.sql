@@ -1,4 +1,6 @@
 -- What the end or the retry of a job means for its steps, children and groups.
+--
+-- `m.job_id > 0` only repeats the predicate of the index `group_member_of_job`, so that it is used.
 
 -- Applies a job's discard or cancellation to its groups, steps and children, and records its end
 -- event. This is a trigger on `job_discarded`, which has the cancelled jobs too. A row that is
@@ -33,12 +35,14 @@ begin
     where m.job_id = new.id and m.job_id > 0;
   end if;
 
-  -- A job that was held because it differs from its record is held no longer.
+  -- A job that was held because a run differed from its earlier runs is held no longer; see
+  -- `steps/step_record.sql`. `is true` keeps the planner from reading the index `job_step_held`.
   update {schema}.job_step s
   set hold = null, since = null
   where s.job_id = new.id and s.name = '' and (s.hold is not null) is true;
 
-  -- Without their subjects, its open waits match no event until a retry continues them.
+  -- Takes the subjects from the job's open waits, so that they match no event until a retry
+  -- continues them. If the job was cancelled, so are the children that it waits for.
   for step in
     update {schema}.job_step s
     set subject_hash = null
@@ -90,8 +94,8 @@ end
 $$;
 
 -- Returns the headers of a discard or cancel event that list the job's finished and unfinished
--- steps. The lists are cut to 5,000 bytes in all, beginning with the last unfinished step. A third
--- header then says how many steps are missing.
+-- steps. The lists have at most 5,000 bytes together, and unfinished steps are the first to be left
+-- out. A third header then says how many steps are missing.
 create or replace function {schema}.step_headers(job_id bigint) returns jsonb
   language plpgsql stable as $$
 begin
@@ -103,7 +107,8 @@ begin
       where s.job_id = step_headers.job_id and s.name <> ''
     ),
 
-    -- The beginning of a step is not stored, so only the reports of attempts know most of these.
+    -- The steps that have begun or failed, and have not finished. The beginning of a step is not
+    -- stored, so most of them appear only in the reports of attempts.
     unfinished as (
       (select jsonb_array_elements_text(a.report -> 'unfinished') as name
        from {schema}.job_attempt a

@@ -83,12 +83,14 @@ begin
   duplicate_id := {schema}.claim_unique_key(hash, new_job, states, unique_for, at, will_change,
     portable, hashtextextended(tenant, 0));
 
-  -- While the tenant arrives, its key may still be on the way. So the claim is noted, and
-  -- `tenant_pass_drop_duplicates` resolves it later.
+  -- While the tenant arrives, the same unique key may still be on its way from the source. So a
+  -- claim that got the key is noted, and `tenant_pass_drop_duplicates` resolves it later.
   if has_arrivals and ({schema}.tenant_moving()).is_target
       and {schema}.tenant_is_moving(tenant) then
     insert into {schema}.tenant_move_claim
       select new_job, portable, states, unique_for, will_change where duplicate_id is null;
+
+    -- A debounce changes the job that it has found, so that job's claim now `replaces` too.
     update {schema}.tenant_move_claim c set replaces = true
       where c.job_id = duplicate_id and will_change;
   end if;
@@ -132,6 +134,8 @@ create or replace function {schema}.refuse_erasure_in_move(tenant text) returns 
 declare
   m {schema}.tenant_move := {schema}.tenant_moving();
 begin
+  -- Rows are on their way once the writes have switched, while held work is being released, and
+  -- while the target is in one of the passes of `moves/tenant_passes.sql`.
   if (m.switched_at is not null or m.is_releasing or m.is_target and m.pass is not null)
       and (tenant is null or {schema}.tenant_moves(tenant, m.tenant, m.shard)) then
     perform {schema}.refuse('PR002', 'tenant',

@@ -1,12 +1,13 @@
 -- What backpressure asks about replays.
 
--- Live jobs that pile up behind a replay are *excused*: they count towards no backlog limit.
--- Returns an object from each subscription's id to its last excused job.
+-- *Live* jobs are those of the fan-out. Those that pile up behind a replay are *excused*: they
+-- count towards no backlog limit. Returns an object from each subscription's id to its last excused
+-- job.
 --
--- While a consumer works its way through a replay, all its live jobs are excused. Otherwise their
--- number can only shrink, so a consumer that stops or falls behind again causes refusals as usual.
--- To tell these apart, a replay stores how many of its jobs were `unstarted` at the last call, and
--- how many live jobs were `excused`.
+-- While a replay advances, all live jobs of its subscription are excused. Otherwise the number of
+-- excused jobs can only shrink, so a consumer that stops or falls behind again causes refusals as
+-- usual. A replay stores two numbers of the last call: how many replayed jobs were `unstarted`,
+-- which is -1 at first, and how many live jobs were `excused`.
 create or replace function {schema}.excuse_backlogs() returns jsonb
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
@@ -17,9 +18,11 @@ begin
   for replaying in
     select r.id, r.subscription_id, unstarted.jobs,
       case
+        -- A replay advances if its unstarted jobs have changed in number, or it is a backfill that
+        -- is neither finished nor paused.
         when unstarted.jobs <> greatest(r.unstarted, 0)
           or r.is_backfill and num_nonnulls(r.finished_at, r.paused_at) = 0
-          -- The replay advances. This is as many jobs as `measure_backlogs` reads.
+          -- This stands for all jobs, because `measure_backlogs` reads no more.
           then 2000000
         else r.excused
       end as excused
@@ -30,6 +33,7 @@ begin
     ) unstarted
     -- Without lanes, live jobs overtake those of any replay but a backfill.
     where (r.is_backfill or s.lane_by is not null)
+      -- A finished replay matters until it has neither unstarted nor excused jobs.
       and (r.finished_at is null or r.unstarted <> 0 or r.excused <> 0)
     -- Of a subscription's replays, the one that excuses most comes last, and so counts.
     order by 4

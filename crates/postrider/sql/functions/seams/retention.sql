@@ -10,7 +10,7 @@ create or replace function {schema}.retention_range(out shortest interval, out l
 $$;
 
 -- Returns a type's retention: that of the rule that names it, else the longest of the rules that
--- match it, else the default. A glob gets the longest retention of all.
+-- match it, else the default. If `type` is itself a glob, it gets the longest retention of all.
 --
 -- A group expires with the events of its type. The groups of `steps/children.sql` have two types
 -- without events, which therefore get their retentions here.

@@ -67,8 +67,8 @@ begin
 end
 $$;
 
--- Gives a retried job's failed steps and children another chance, unless its handler has gone on
--- after them: it may have compensated.
+-- Gives a retried job's failed steps and children another chance. A failure stays if it
+-- `is_handled`: the handler has gone on after it, and may have compensated for it.
 create or replace function {schema}.forget_failures(job_id bigint) returns void
   language plpgsql as $$
 begin

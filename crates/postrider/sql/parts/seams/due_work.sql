@@ -16,6 +16,8 @@
 -- Indexes: those of the part `next_job`; owed_pkey from the watermark; schedule_due; job_to_expire.
 {ordered_types},
 
+-- The process runs a subscription's jobs if it delivers to its sink, or has its handler. A custom
+-- sink is stored as 'webhook', with its real name in `custom_sink`.
 {next_job(
   is_own => coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) = any({sinks})
       and not {is_left_to_others}

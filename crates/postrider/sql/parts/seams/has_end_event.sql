@@ -1,5 +1,5 @@
 -- Tells the core about steps: whether a job already has a discard event, or a cancel event. The
--- part `note_end_event` stores that.
+-- part `note_end_event` stores the event's id in the job's row without a name.
 --
 -- Takes:
 --   {job}           a row with `id`

@@ -1,5 +1,6 @@
--- Tells waits about watches: whether a watch records events that wake a condition. Each placeholder
--- in the watch's subject, such as a column's name in braces, matches any text.
+-- Tells waits about watches: whether a watch records events that wake a step which waits for a
+-- condition. Each placeholder in the watch's subject, such as a column's name in braces, matches
+-- any text. Timers are rows of `watch` too, but record no events.
 --
 -- Takes:
 --   {step}  a row of `job_step`

@@ -1,4 +1,5 @@
--- Tells waits about watches: the subject's template of a watch whose type a wait hears, or null.
+-- Tells waits about watches: the subject template of a watch that records a type for which a step
+-- waits, or null. Timers are rows of `watch` too, but record no events.
 --
 -- Takes:
 --   {step}  a row of `job_step`

@@ -1,8 +1,9 @@
 -- Tells the core which ended sessions a fleet does not need, and deletes the fleet's leases whose
 -- session is gone.
 --
--- A database of a fleet gets a new session each time that it wakes. These sessions lie within the
--- long session of their process's lease, and only the last 1,000 of them are worth keeping.
+-- A process owns a database of a fleet through one long session, and opens a further one each time
+-- that the database wakes. These short sessions are recognized by ending before an earlier session
+-- of the same name does. Only the last 1,000 of them are worth keeping.
 --
 -- Gives the CTE `surplus_sessions (id)`, and its helper `deleted_fleet_leases`.
 deleted_fleet_leases as (

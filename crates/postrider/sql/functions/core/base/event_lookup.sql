@@ -53,7 +53,8 @@ end
 $$;
 
 -- Returns the event with the seq $1 and the time $2, whatever its age. Each event older than a week
--- needs a new plan, so pass large numbers of them to `events_of_day`.
+-- needs a new plan, so pass large numbers of them to `events_of_day`. The limit skips the second
+-- lookup if the first has found the event.
 create or replace function {schema}.event_at(bigint, timestamptz)
   returns setof {schema}.event language sql stable as $$
   select * from {schema}.recent_event($1, $2)
@@ -63,7 +64,8 @@ create or replace function {schema}.event_at(bigint, timestamptz)
 $$;
 
 -- Returns the events with the seqs $1 that occurred between the times $2 and $3 of one day,
--- whatever their age.
+-- whatever their age. `(select $1)` hides the array's length from the planner, so that one plan
+-- serves all calls.
 create or replace function {schema}.events_at(bigint[], timestamptz, timestamptz)
   returns setof {schema}.event language sql stable as $$
   select * from {schema}.event e

@@ -4,8 +4,9 @@
 -- `1e131000` is stored in 16 bytes but takes 131,001 as text, and printing hundreds of such numbers
 -- takes seconds. So cheaper checks first decide whether that text is safe to produce.
 
--- Returns whether JSON meets any limit, since `data_bytes_max` is at least 1024. The tests of the
--- stored size come first, so that only a small value is printed. The planner inlines this function.
+-- Returns whether JSON has at most 1,024 bytes as text. It then needs no further check, because
+-- `data_bytes_max` is never lower. The tests of the stored size come first, so that only a small
+-- value is printed. The planner inlines this function.
 create or replace function {schema}.is_short(data jsonb) returns boolean
   language sql stable as $$
   select pg_column_size(data) <= 1536 and pg_column_compression(data) is null
@@ -23,10 +24,11 @@ declare
 begin
   -- Whether to count digits before printing depends on the stored size:
   --
-  --   over 64 KiB    Always. There is room for thousands of tiny numbers, of 16,383 digits each.
-  --   up to 64 KiB   If there is a huge number. There is room for hundreds of them.
-  --   up to 4 KiB    Never. There is room for too few.
-  --   up to 1,536 B  If there is a huge number, because such a value has failed `is_short`.
+  --   over 64 KiB     Always. There is room for thousands of tiny numbers, of 16,383 digits each.
+  --   4 to 64 KiB     If there is a huge number. There is room for hundreds of them.
+  --   1.5 to 4 KiB    Never. There is room for too few numbers to make printing slow.
+  --   up to 1.5 KiB   If there is a huge number. A value this small gets here only after it has
+  --                   failed `is_short`, so its text may be far longer.
   if stored > 65536
     or stored not between 1537 and 4096 and data @? 'strict $.** ? (@.abs() >= 1e1024)'
   then
@@ -98,7 +100,8 @@ declare
   bytes bigint := octet_length(body);
   is_expanded boolean;
 begin
-  -- Checks the other fields. An empty payload stands in for the real one.
+  -- Checks all fields but the type, which is passed as null, and the payload's size. For that, an
+  -- empty `data` or `body` stands in for the real one.
   perform {schema}.checked_data(
     null, subject,
     case when body is null then '{}' else coalesce(data, '{}') end,

@@ -14,8 +14,9 @@ create or replace function {schema}.wake_keys(
   select {channel}, {bell_key}, {duty_key}, {routing_key}
 $$;
 
--- Wakes the leader at commit if it is asleep. If the notification queue is half full, the leader is
--- left to find the work by polling. `record` and `enqueue` do the same inline, to save a call.
+-- Wakes the leader at commit if it is asleep. If the writer has set `postrider.wake` to `off`, or
+-- the notification queue is half full, the leader is left to find the work by polling. `record` and
+-- `enqueue` do the same inline, to save a call.
 create or replace function {schema}.wake_relay(reason text) returns void language plpgsql as $$
 begin
   if not pg_try_advisory_xact_lock_shared({bell_key})

@@ -1,8 +1,8 @@
 -- What a claim does differently for a batched subscription without order. These are functions, so
 -- that the claims of other subscriptions do not pay for their plans.
 
--- Locks a subscription's next due rows, and returns how many of these rows together have at most
--- `most` jobs. The first row always counts.
+-- Locks a subscription's next rows that are due between `since` and `until`. Returns how many of
+-- them a claim can take without exceeding `most` jobs. It can always take the first row.
 --
 -- A job that died with its process counts as `most` jobs. So it is claimed alone, which shows
 -- whether it causes the crash.

@@ -14,13 +14,15 @@ end
 $$;
 
 -- Completes the rows `ids` that are leased under a token, and returns the number of their jobs.
--- Rows that are batches are left alone unless `batches` is set.
+-- Rows that are batches are left alone unless `batches` is true.
 create or replace function {schema}.complete_rows(
   ids bigint[], token bigint, output jsonb, batches boolean)
   returns bigint language plpgsql as $$
 declare
   jobs bigint;
 begin
+  -- `(select ids)` hides the array's length from the planner, so that one plan serves all calls.
+  -- `count_batch` is called for its effect, and only for batches, because it is strict.
   with gone as (
     delete from {schema}.job j
     where j.id = any((select ids)::bigint[]) and j.lease_token = complete_rows.token
@@ -47,6 +49,7 @@ $$;
 create or replace function {schema}.split_whole(job_id bigint, token bigint) returns void
   language plpgsql as $$
 begin
+  -- The jobs do not stay `together` (false), and the call `waits` for a locked batch (true).
   perform {schema}.split_off((j.batch).ids, array_fill(token, array[j.batch_size]), false, true)
   from {schema}.job j
   where j.id = {schema}.unfinished_row_of(job_id) and j.batch_size is not null;

@@ -23,7 +23,8 @@ begin
       'Numbers are written out in full, so 1e5000 has 5001 digits. Send such numbers as strings.');
   end if;
 
-  -- Most jobs have a row of their own. Any other is taken out of its batch for a second try.
+  -- Most jobs have a row of their own. `false` makes `complete_rows` leave a batch alone, so any
+  -- other job is taken out of its batch for a second try.
   if {schema}.complete_rows(array[job_id], token, output, false) = 1 then
     return;
   end if;
@@ -47,7 +48,8 @@ begin
     perform {schema}.refuse('PR002', 'job_ids', 'job_ids: must be an array of at most 1000 ids');
   end if;
 
-  -- Gives the jobs rows that have no other jobs, and completes those rows as a whole.
+  -- Gives the jobs rows that have no other jobs, and completes those rows as a whole, without an
+  -- output. The flags that are true are `together` and `waits`, and then `batches`.
   perform {schema}.split_off(job_ids, array_fill(token, array[cardinality(job_ids)]), true, true);
   lost := (select count(distinct id) from unnest(job_ids) id)
     - {schema}.complete_rows(job_ids, token, null, true);

@@ -33,8 +33,8 @@ create or replace function {schema}.keep_order(
   language plpgsql strict set plan_cache_mode = force_generic_plan as $$
 declare
   last_seq constant bigint := seqs[cardinality(seqs)];
-  -- Owed events that are not locked here are sought below this seq. If the locked ones have no gap,
-  -- there can be none between them.
+  -- Owed events that are not locked here are sought below this seq. It is the first locked seq if
+  -- the locked ones are consecutive, because no other event can then lie between them.
   others_below constant bigint :=
     case when last_seq - seqs[1] < cardinality(seqs) then seqs[1] else last_seq end;
 begin
@@ -95,7 +95,8 @@ begin
 end
 $$;
 
--- Decides which events get a job from subscriptions that filter or coalesce. `event_seqs` ascend.
+-- Decides which events get a job from subscriptions that filter or coalesce. `event_seqs` ascend,
+-- and `at` is the time of the fan-out.
 --
 -- If a subscription coalesces, the latest event of a tenant and subject is the *leader*, whose job
 -- also delivers the earlier ones. Events with a filter error coalesce only with each other.
@@ -106,8 +107,8 @@ $$;
 -- - The events whose jobs the caller must insert.
 -- - With `filter_error`: the events on which its filter failed, whose jobs are stored here. To keep
 --   the result short, the error is an empty text for all but ten subscriptions.
--- - With `leaders`: the events that get no job of their own, each with its leader and that one's
---   job.
+-- - With `leaders`: the events that get no job of their own. For each, `leaders` has the seq of its
+--   leader, and `ids` the leader's job.
 create or replace function {schema}.select_events(
   subscriptions integer[], event_seqs bigint[], event_times timestamptz[], at timestamptz)
   returns table (subscription_id integer, ids bigint[], seqs bigint[], times timestamptz[],
@@ -127,7 +128,8 @@ begin
     ),
 
     -- Groups the subscriptions to a type that have the same tenant, filter and coalescing, so that
-    -- each group is matched once.
+    -- each group is matched once. A jsonpath cannot be compared, so filters are grouped as text.
+    -- `is true` makes the `in` a hashed test instead of a join.
     audiences as materialized (
       select r.type, s.tenant, (array_agg(s.filter))[1] as filter, s.coalesces,
         array_agg(s.id) as subscription_ids
@@ -146,7 +148,8 @@ begin
         {filter_verdict(filter => a.filter, event => e)} as verdict
       from (
         select e.seq, e.occurred_at, e.id, e.type, e.tenant, e.subject, e.key, e.headers,
-          -- Each filter gets a copy of the payload, so a large one is cut down to what they name.
+          -- Each filter gets a copy of the payload, so a large payload is cut down to the members
+          -- that the filters name.
           case
             when pg_column_size(e.data) <= 65536 then e.data
             else {schema}.data_for_filters(e.data, array(
@@ -191,7 +194,8 @@ begin
         order by subscription_id, seq) j
     ),
 
-    -- The jobs whose filter failed, as `store_filter_errors` needs them.
+    -- The jobs whose filter failed. The part `store_filter_errors` below adds the CTEs that store
+    -- them, and needs these columns.
     unjudged as materialized (
       select j.*, s.priority, s.lane_on_failure
       from jobs j
@@ -250,7 +254,8 @@ declare
   position_reached integer := 0;
 begin
   -- Retention deletes an event of the default partition once no row of `job` names it, and a
-  -- batch's row names only its first event. So no batch is made beside such events.
+  -- batch's row names only its first event. So if that partition has an event in this range of
+  -- seqs, each job gets a row of its own.
   if exists (
       select from {schema}.event_default e
       where e.seq between seqs[1] and seqs[cardinality(seqs)]) then
@@ -259,7 +264,7 @@ begin
 
   -- Cuts the jobs into rows. The ids of a row must span less than `size`, which is at most 1,000,
   -- because lookups seek a job's batch only that far below its id. Other sessions draw ids too, so
-  -- a row may have fewer jobs. `width_bucket` counts the ids up to a value.
+  -- a row may have fewer jobs. `width_bucket(x, ids)` is the position of the last id up to `x`.
   while position_reached < cardinality(ids) loop
     firsts := firsts || position_reached + 1;
     position_reached := width_bucket(ids[position_reached + 1] + size - 1, ids);

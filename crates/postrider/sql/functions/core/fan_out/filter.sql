@@ -129,7 +129,8 @@ declare
 begin
   if event is null then
     return case
-      -- The filter is printed for each event, and for each list of subscriptions.
+      -- The length matters because the filter is printed for each event, as `path` is here, and
+      -- whenever subscriptions are listed.
       when octet_length(path) > 16384 then
         'its numbers have too many digits when written out, as 1e131000 has'
       when ({schema}.filter_work(filter)).levels > 1 then
@@ -143,7 +144,7 @@ begin
       -- These cheap tests find the filters that need an estimate. For any event: two `.**`, or
       -- three filter expressions that each return to the root.
       path like '%.**%.**%' or path ~ '\?\(.*\$.*\?\(.*\$.*\?\(.*\$'
-      -- For a larger event: one such expression.
+      -- For a larger event: one filter expression, `?(`, that returns to the root, `$`.
       or pg_column_size(event) > 2500 and path ~ '\?\(.*\$'
       -- For a very large one: any operator whose right side may be a list.
       or pg_column_size(event) > 25000 and path ~ '[=<>+*/%-] [$@(]')
@@ -164,7 +165,7 @@ end
 $$;
 
 -- Returns an event's data without the members that none of the filters names. Each filter gets a
--- copy of the data, which for 25 MB takes far longer than to evaluate it.
+-- copy of the data, and to copy 25 MB takes far longer than to evaluate the filter.
 create or replace function {schema}.data_for_filters(data jsonb, filters jsonpath[]) returns jsonb
   language plpgsql stable set search_path = pg_catalog, pg_temp as $$
 declare

@@ -31,9 +31,10 @@ end
 $$;
 
 -- Cleans up when a subscription stops keeping order; a trigger on `subscription`. Its unjudged jobs
--- are discarded, as they would be from now on. Blocked and parked keys are released. If the
--- subscription still has a lane for each key, only the keys of those jobs are, because an operator
--- can still release the others.
+-- are discarded, like any whose filter fails from now on.
+--
+-- Its blocked and parked keys are released. If the subscription still has a lane for each key, an
+-- operator can do that later, so only the keys that the discarded jobs held are released here.
 create or replace function {schema}.follow_end_of_order() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare

@@ -1,8 +1,9 @@
 -- What a relay relies on: that its routes are current, and where its scan of `owed` may start.
 
--- Shares the routing lock for the rest of the transaction, and returns whether the calling
--- statement saw the latest routing version. Returns false if a change is in progress or committed
--- after the statement began, and above READ COMMITTED, where a change cannot be detected.
+-- Shares the routing lock for the rest of the transaction, and returns whether `seen`, the routing
+-- version that the calling statement saw, is the latest. Returns false if a change is in progress
+-- or committed after the statement began, and above READ COMMITTED, where a change cannot be
+-- detected.
 create or replace function {schema}.share_routing(seen bigint) returns boolean
   language plpgsql as $$
 begin

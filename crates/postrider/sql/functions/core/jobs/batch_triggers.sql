@@ -14,7 +14,8 @@ begin
     return null;
   end if;
 
-  -- A completed batch is a row of `job_history`, which is only ever deleted.
+  -- A completed batch is a row of `job_history`, where the trigger fires only for a delete. All of
+  -- its jobs but the first are inserted again.
   if old.state = 'completed' then
     perform {schema}.restore_completed(old::{schema}.job_history, array[old.id], old.id);
     return null;

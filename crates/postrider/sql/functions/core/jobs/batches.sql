@@ -2,7 +2,8 @@
 --
 -- A batch's row has the id, event and tenant of its first job, and its other columns apply to all
 -- of its jobs. The ids of these jobs are below the row's id plus 1,000, so a short range of an
--- index finds a job's batch. Rows are split, but never merged.
+-- index finds a job's batch. `greatest(id, 0) - 1000` starts that range without an overflow for any
+-- id. Rows are split, but never merged.
 
 -- Returns the jobs of the batch $1. The planner inlines this function, so `tenant` costs nothing
 -- unless it is used. The parameter has no name, for the reason given in `base/event_lookup.sql`.
@@ -47,9 +48,9 @@ create or replace function {schema}.next_batches(
   source text, after bigint, most bigint, out ids bigint[])
   language plpgsql stable as $$
 begin
-  -- `before` counts the jobs in the earlier batches. It may exceed `most` by 2,000, because up to
-  -- 1,000 jobs of these batches may have ids up to `after`, and as many may have ids above the
-  -- first job of the next batch.
+  -- $1 is `after`, and $2 is `most`. For each batch `b`, `before` counts the jobs in the batches
+  -- before it. Up to 1,000 of those jobs may have ids up to `after`, and as many may have ids above
+  -- the first job of `b`. So `b` is still needed while `before` exceeds `most` by less than 2,000.
   execute format(
     'select array(
        select b.id from (
@@ -73,6 +74,7 @@ $$;
 create or replace function {schema}.part_labels(ids bigint[], chosen bigint[], size integer)
   returns bigint[] language plpgsql immutable set plan_cache_mode = force_generic_plan as $$
 begin
+  -- The division gives 0 for the first job, 1 for the next `size` jobs, and so on.
   return array(
     select case
       when m.id in (select unnest(chosen)) then coalesce((m.nth + size - 2) / size, 0)
@@ -115,7 +117,8 @@ begin
     select * from {schema}.divided_rows(b.batch, b.key_lanes, labels)
   ),
 
-  -- The row itself keeps the part with its first job.
+  -- The row itself keeps the part with its first job. `key_hashes`, which version 0.3.0 stores for
+  -- each job, would no longer fit it.
   shrunk as (
     update {schema}.job j
     set key_hashes = null,
@@ -124,6 +127,7 @@ begin
     where j.id = b.id
   )
 
+  -- The other parts get new rows. `whole` supplies the values of the kept columns.
   insert into {schema}.job (id, event_seq, event_occurred_at, tenant, batch_size, batch, key_lanes,
     {kept_columns},
     due_at, lease_token, started_at, attempt, state, lane_id, place)
@@ -181,7 +185,8 @@ begin
         array(
           select m.id
           from (select unnest((j.batch).ids) as id) m
-          -- Without `tokens`, 0 stands for the token on both sides.
+          -- Compares pairs of a job and its token. Without `tokens`, 0 stands for the token on
+          -- both sides. `is true` makes the `in` a hashed test instead of a join.
           where ((m.id, case when tokens is null then 0 else j.lease_token end) in (
             select wanted.id, coalesce(wanted.token, 0)
             from (select unnest(ids) as id, unnest(tokens) as token) wanted)) is true
@@ -218,6 +223,8 @@ begin
         is distinct from (seen.batch_size, seen.lease_token);
       exit when has_changed;
 
+      -- The chosen jobs get a row each, with the size 1, or one row together, with the size null.
+      -- A batch whose jobs are all chosen and stay together is such a row already.
       if not together or cardinality(seen.chosen) < locked.batch_size then
         perform {schema}.split_batch(locked, seen.chosen, case when not together then 1 end);
       end if;
@@ -234,7 +241,7 @@ end
 $$;
 
 -- Inserts `b`, a deleted batch of `job_history`, again. Each of the `chosen` jobs gets a row of its
--- own, except that the job `omitted` gets none.
+-- own, except that the job `omitted` gets none. `whole` supplies the values of the kept columns.
 create or replace function {schema}.restore_completed(
   b {schema}.job_history, chosen bigint[], omitted bigint)
   returns void language sql as $$
@@ -259,6 +266,7 @@ begin
   -- Keeps the trigger from splitting the rows that are deleted here.
   perform {schema}.keep_batches_whole(true);
 
+  -- Each round splits the first batch that still contains one of the jobs.
   loop
     select * into next_batch
     from {schema}.job_history h
@@ -274,7 +282,7 @@ begin
     where h.id = next_batch.id and h.state = 'completed' and h.batch_size = next_batch.batch_size;
     continue when not found;
 
-    perform {schema}.restore_completed(next_batch, ids, null);
+    perform {schema}.restore_completed(next_batch, ids, omitted => null);
   end loop;
 
   perform {schema}.keep_batches_whole(false);
@@ -293,7 +301,7 @@ declare
       and upper_bound > any((j.batch).times) and lower_bound <= any((j.batch).times)
     order by j.id limit 20000);
 begin
-  perform {schema}.split_off(ids, null, false, true);
+  perform {schema}.split_off(ids, tokens => null, together => false, waits => true);
   return ids <> '{}';
 end
 $$;

@@ -1,25 +1,27 @@
 -- Keeps a debounced job from overlapping its *predecessors*, the earlier jobs of its unique key. A
--- strict engine calls `await_predecessors` before it calls the handler, so no claim has to know.
+-- strict engine calls `await_predecessors` before it calls the handler, so claims need no condition
+-- for debounced jobs.
 --
 -- A debounced row of `job` has:
 --
 --   debounced_by   its `unique_by`, which finds its key in any database of a fleet
---   debounced_at   when it got its arguments. A job waits only for those with older ones
+--   debounced_at   when it got its arguments. It waits only for jobs with older arguments
 --   behind_job_id  the job for which it was put off
---   is_awaited     so that the trigger `call_group` sees its end, whoever ends it
+--   is_awaited     true, so that the trigger `call_group` sees its end, whoever ends it
 --
--- That trigger calls `wake_successors`. The jobs that were put off also ask again by themselves,
--- because the trigger may find them locked or not settled yet.
+-- That trigger calls `wake_successors`. It may find a successor locked, or not pending yet. So a
+-- job is put off only for a while, and then calls `await_predecessors` again.
 
--- Returns the other jobs that a debounced job's unique key lists. All its unfinished jobs are among
--- them, except one that was retried after its end.
+-- Returns the other jobs that the unique key of the debounced job `j` lists. A key lists all its
+-- unfinished jobs, except any that was retried after its end.
 create or replace function {schema}.jobs_of_same_key(j {schema}.job) returns bigint[]
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
   identity jsonb;
   hashes bytea[];
 begin
-  -- Arguments that were changed by hand must not keep the job from ending.
+  -- `unique_identity` raises an error if the arguments lack a member that `debounced_by` names.
+  -- They can after a change by hand, which must not keep the job from ending.
   if (j.debounced_by in ('{*}', '{}')
       or jsonb_typeof(j.arguments) = 'object' and j.arguments ?& j.debounced_by) is not true then
     return '{}';
@@ -66,9 +68,9 @@ $$;
 
 -- Returns how long to put off a running debounced job, or null if its handler may be called.
 --
--- A predecessor that is pending and has no steps is cancelled instead, without a cancel event. If
--- the newer job were enqueued now, it would replace that one's arguments too. So nobody waits for
--- its backoff, and its retry cannot overwrite newer work.
+-- A predecessor that is pending and has no steps is not awaited but cancelled, without a cancel
+-- event. `enqueue` would replace such a job too. So this job does not wait for the predecessor's
+-- backoff, and the predecessor's retry cannot overwrite newer work.
 create or replace function {schema}.await_predecessors(job_id bigint, token bigint)
   returns interval language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -97,7 +99,7 @@ begin
   update {schema}.job j set behind_job_id = predecessor
     where j.id = job_id and j.lease_token = token and j.behind_job_id is distinct from predecessor;
 
-  -- The longer the job has waited, the less often it asks again.
+  -- The longer the job has waited, the longer it is put off.
   return case when predecessor is not null
     then least(greatest((now() - own.debounced_at) / 4, '1 second'), '1 minute') end;
 end

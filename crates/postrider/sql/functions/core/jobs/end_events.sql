@@ -7,8 +7,9 @@
 create or replace function {schema}.discard_headers(job_id bigint, handled_by text, error text)
   returns jsonb language plpgsql stable as $$
 begin
-  -- The error of a call with several jobs may quote the others, whose erasure would not find it in
-  -- this event. `neighbours` has the ranges of ids that were in the call.
+  -- The error of a call with several jobs may quote the payloads of the others, and an erasure of
+  -- those would miss the quote in this event. `neighbours` has the ranges of ids that were in the
+  -- call, so anything but the one range of this job alone means that there were others.
   if exists (
     select from {schema}.job_attempt a
     where a.job_id = discard_headers.job_id

@@ -42,9 +42,9 @@ declare
   lane bigint;
   new_idempotency_key uuid;
 begin
-  -- Takes the insert's lock before the id, which is the job's place. The end of a tenant's move
-  -- places the last held jobs anew while it locks `job`, so a writer that waited there with its id
-  -- would get ahead of them.
+  -- Takes the insert's table lock before drawing the id, which is the job's place in an ordered
+  -- lane. The end of a tenant's move gives the last held jobs new places while it locks `job`. A
+  -- writer that had drawn its id and then waited for that lock would get ahead of them.
   lock table only {schema}.job in row exclusive mode;
 
   -- Looks up the kind. If it has been renamed, a second round looks up its current name.
@@ -87,7 +87,9 @@ begin
   enqueue.job_id := nextval('{schema_in_literal}.job_id_seq');
   enqueue.result := 'inserted';
 
-  -- A unique job must get its key, or else it duplicates the job that has it.
+  -- A unique job claims its unique key, and is a duplicate if another job keeps that key. The kind
+  -- is passed under its original name, so that a rename changes no key. `debounce is not null` is
+  -- `will_change`: a debounce updates the job that it finds.
   if unique_by is not null then
     duplicate_id := {schema}.claim_unique_job(
       found_kind.id, coalesce(found_kind.former_names[1], kind),
@@ -130,11 +132,12 @@ begin
     return;
   end if;
 
+  -- The last argument is `is_batched`, which an enqueued job never is.
   if found_kind.lane_by is not null then
     lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, tenant, key, false);
   end if;
 
-  -- Draws the key outside the insert, where a volatile function would add a step to the plan.
+  -- This is drawn beforehand, because a volatile function would add a step to the insert's plan.
   new_idempotency_key := gen_random_uuid();
 
   -- Inserts the job. Its lane is woken by a second statement, so that a job without a lane does not

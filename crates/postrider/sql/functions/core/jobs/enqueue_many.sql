@@ -119,8 +119,9 @@ begin
     where h.headers <> 'null' and not {schema}.is_trace_only(h.headers);
   end if;
 
-  -- Looks for a kind that is not declared, or that has a job which is not plain. Grouping by kind
-  -- lets each be looked up once. `->> 0` gives the text of a JSON string.
+  -- Looks for a kind that is not declared, or that has a job which is not *plain*: valid, and
+  -- neither unique nor expiring. Grouping by kind lets each be looked up once. `options` has the
+  -- fields without a column of their own, and `->> 0` gives the text of a JSON string.
   return not exists (
     select from (
       select e.job -> 'kind' as kind,
@@ -148,8 +149,9 @@ begin
             select size.bytes <= s.data_bytes_max and not size.is_expanded
             from {schema}.json_size(b.arguments) size, {schema}.setting s))
           and (b.options = '{}' or
-            -- Only four options have a value, and only those of unique jobs may be there as null.
+            -- No option has a value, except these four.
             jsonb_strip_nulls(b.options - '{run_at,delay,priority,max_attempts}'::text[]) = '{}'
+            -- Besides them, only the options of unique jobs may be present, as null.
             and b.options - '{run_at,delay,priority,max_attempts,'
               'unique_by,unique_states,unique_for,debounce,debounce_max}'::text[] = '{}'
             -- The four have the right JSON types.
@@ -209,6 +211,7 @@ begin
         order by 1, 2) g(tenant, name);
     end if;
 
+    -- A negative position makes `refuse` speak of a job of the batch, and not of an event.
     select array_agg(e.job_id), array_agg(e.result),
       array_agg(e.job_id) filter (where e.result <> 'inserted')
     into ids, results, found_ids

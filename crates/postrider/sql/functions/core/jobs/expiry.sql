@@ -1,9 +1,10 @@
 -- Discards the jobs that have not started by their deadline, `job.start_by`.
 --
--- Engines look for such jobs whether or not they handle their kind. An engine that claims one first
--- gives it back unstarted, so claims need no further condition. The deadline is cleared when a run
--- of the job ends: `attempt` cannot show that it has started, because a snooze takes that back to
--- zero.
+-- Engines look for such jobs whether or not they handle their kind. An engine may claim one before
+-- it is discarded, and then gives it back unstarted, so claims need no further condition.
+--
+-- The deadline is cleared when a run of the job ends. `attempt` could not show that the job has
+-- started, because a snooze takes the count back to zero.
 
 -- Sets the deadline of a job that `enqueue` has inserted or replaced: a time, or a span from when
 -- the job is due.
@@ -44,6 +45,9 @@ $$;
 
 -- Returns the earliest deadline that `expire_jobs` would act on, or null. It is a function so that
 -- it uses the index even in a session with other planner settings, such as one behind a pooler.
+--
+-- That index is `job_to_expire`. The test of `due_at` leaves out the held jobs of a moving tenant,
+-- and its `is true` keeps the planner from choosing an index on the due time.
 create or replace function {schema}.next_expiry() returns timestamptz
   language plpgsql stable security definer set search_path = pg_catalog, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
@@ -73,8 +77,9 @@ begin
   end if;
 
   -- Spares the jobs that have started, and still have a deadline because a rescue or version 0.2.0
-  -- has left it. An attempt or a step shows the start. So does a stored attempt, except that a
-  -- debounced job may only have waited for its predecessor.
+  -- has left it. A job has started if it has a counted attempt, a step (see `unique_state`), or a
+  -- row in `job_attempt`. Such a row proves nothing for a debounced job, which may only have waited
+  -- for its predecessor.
   update {schema}.job j
   set start_by = null
   where j.id = any(overdue) and (
@@ -83,6 +88,7 @@ begin
     or j.debounced_at is null
       and (select true from {schema}.job_attempt a where a.job_id = j.id limit 1));
 
+  -- Discards the others. `is true` makes the planner find them by id, and not in `job_to_expire`.
   with gone as (
     delete from {schema}.job j where j.id = any(overdue) and (j.start_by is not null) is true
     returning j.*

@@ -6,8 +6,8 @@
 -- identifies it.
 --
 -- An enqueued job has a random key, which is `stored`. A job of a replay, and one that an older
--- program created, has none, so its key is a hash of its time and id. Whatever changes one of these
--- must store the key first. The planner inlines this function.
+-- program created, has none, so its key is a hash of `created_at` and `id`. Whatever changes either
+-- column must store the key first. The planner inlines this function.
 create or replace function {schema}.job_idempotency_key(
   stored uuid, origin {schema}.job_origin, id bigint, created_at timestamptz)
   returns uuid language sql stable as $$

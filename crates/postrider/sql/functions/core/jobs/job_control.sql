@@ -61,9 +61,9 @@ begin
 end
 $$;
 
--- Cancels a pending job, or asks a running one to stop. The job must not be in a batch. `words`
--- become its error if it has none. Returns its previous state, and the lane of a pending job. No
--- row: the job is finished or does not exist.
+-- Cancels a pending job, or asks a running one to stop. The job must not be in a batch. The text
+-- `words` becomes the error of a pending job that has none. Returns the job's previous state, and
+-- the lane of a pending job. No row: the job is finished or does not exist.
 create or replace function {schema}.cancel_or_stop(
   job_id bigint, why {schema}.end_reason, words text, at timestamptz)
   returns table (was text, lane_id bigint) language plpgsql as $$
@@ -119,7 +119,8 @@ end
 $$;
 
 -- Marks discarded deliveries as replaced, because their events are sent again. Nothing then reports
--- them or retries them in bulk, which would send those events twice. It has the owner's rights too.
+-- them or retries them in bulk, which would send those events twice. The function has the owner's
+-- rights, because no role may change the history.
 create or replace function {schema}.replace_deliveries(job_ids bigint[]) returns void
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$

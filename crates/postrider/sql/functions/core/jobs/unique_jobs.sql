@@ -11,7 +11,8 @@ begin
 end
 $$;
 
--- Returns what makes a job unique among those of its kind: its tenant and chosen arguments.
+-- Returns what makes a job unique among those of its kind, as an array: its tenant, whether all
+-- arguments count, and the arguments that count.
 create or replace function {schema}.unique_identity(
   tenant text, arguments jsonb, unique_by text[], batch_position integer)
   returns jsonb language plpgsql as $$
@@ -71,7 +72,8 @@ declare
   stored {schema}.unique_key%rowtype;
   duplicate_id bigint;
   found_state text;
-  -- Whether the key's job is locked, or needs no lock because a running job counts too.
+  -- Whether this transaction has locked the key's job. It is also true if `states` has 'running':
+  -- the job then counts even once it has started, and needs no lock.
   was_locked boolean;
   -- A finished job counts as a duplicate until this time, even if its history is deleted.
   lasts_until timestamptz := case when states && '{completed,discarded,cancelled}'

@@ -5,7 +5,7 @@
 -- `takes_runs` says whether a claim may take series. Otherwise it takes one job of each key.
 --
 -- In the arrays, the id of a key's lane stands for the key. A claim wants up to `most` jobs, and
--- accepts `surplus` more if it can then take its first row whole.
+-- accepts up to `surplus` more to avoid dividing the lane's first row. `at` is the claim's time.
 --
 -- The cursors must scan their index and stop early, also if the table was analyzed while it was
 -- empty. Their functions therefore turn sorting off.
@@ -29,7 +29,7 @@ $$;
 --   first_size                the number of jobs in the first row
 --   last_seq                  the highest of `seqs`
 --   next_place                the place of the row after the head, or null if there is none. It
---                             lies above the head's first job
+--                             is higher than the seq of the head's first job
 create or replace function {schema}.lock_head(
   lane bigint, jobs_min integer, stops_short boolean, at timestamptz,
   out row_ids bigint[], out ids bigint[], out seqs bigint[], out keys bigint[],
@@ -50,7 +50,8 @@ declare
   row_keys bigint[];
 begin
   for head_row in pending loop
-    -- The head must reach a row that is placed after its first job, or that job could not start.
+    -- The head may end only before a row that is placed after the head's first job. Otherwise that
+    -- row might have an earlier job of the same key, and the first job could not start.
     if head_row.place > first_seq
       and (jobs >= jobs_min or stops_short and jobs + head_row.size > jobs_min)
     then
@@ -84,7 +85,8 @@ end
 $$;
 
 -- Judges the `keys` of the jobs at the head of a shared lane from which several consumers claim.
--- `has_backlog` says whether there are rows beyond the head. Returns:
+-- `running_keys` and `running_since` have the key and the start of each running job. `has_backlog`
+-- says whether there are rows beyond the head. Returns:
 --
 --   busy      the keys that also have a running job
 --   clogging  the keys to set apart, because they are slow or flood the lane
@@ -97,7 +99,8 @@ create or replace function {schema}.judge_keys(
   out busy bigint[], out clogging bigint[], out has_runs boolean)
   language plpgsql stable set plan_cache_mode = force_generic_plan as $$
 begin
-  -- The keys that have a job at the head, and another one there or running.
+  -- The keys that have a job at the head, and another one there or running. `since` is null for a
+  -- job at the head.
   with counted as materialized (
     select k.key, count(*) filter (where k.since is null) as jobs, min(k.since) as runs_since
     from (
@@ -163,7 +166,8 @@ begin
     from {schema}.running_keys_of(running) k;
   end if;
 
-  -- A claim reads at least 100 jobs to judge their keys, unless it is for an owner.
+  -- A claim reads at least 100 jobs to judge their keys. One for an owner judges none, and so its
+  -- head `stops_short` of exceeding `most`.
   head := {schema}.lock_head(
     {schema}.shared_lane(subscription), case when is_owner then most else greatest(most, 100) end,
     is_owner, at);
@@ -180,8 +184,9 @@ begin
 
   has_rest := head.next_place is not null or head.locked_keys is not null;
 
-  -- The short way: the whole head starts as it is, if no key is busy or leaving, all jobs fit, and
-  -- none has to wait for a row beyond the head.
+  -- The short way: the head is empty, or starts as it is. It can if no key is busy or leaving, no
+  -- key has a series that may not be taken, all jobs fit, and no row beyond the head is placed
+  -- before one of them.
   if head.ids is null
     or busy is null
       and leaving = '{}'
@@ -202,7 +207,7 @@ begin
   -- Decides the fate of each job, and then treats the head row by row.
   for head_row in
     -- The fates if there were room for all. A job stays if its key is busy, or if a row beyond the
-    -- head may have an earlier job of its key.
+    -- head may have an earlier job of its key. Without series, only each key's first job starts.
     with wished as (
       select j.row_id, j.id, j.seq,
         case
@@ -236,8 +241,9 @@ begin
       order by w.row_id, w.id
     )
 
-    -- Jobs with the same label share a row afterwards. Those that are to start singly in their
-    -- key's lane get a row each at once.
+    -- Jobs with the same label share a row after `divide_batch`. The label is the job's fate, or 0
+    -- if it stays. Without series, a job that moves will start singly in its key's lane, so its
+    -- label is its id, which gives it a row of its own at once.
     select d.row_id,
       array_agg(d.id) as ids,
       array_agg(d.fate) as fates,
@@ -292,10 +298,12 @@ $$;
 -- of the jobs has failed before. The owner of a stream may continue after the jobs that it is
 -- running.
 --
--- A job that has failed starts alone, which shows whose fault a further failure is. The exception
--- is a sink, which repeats together the jobs that a crash has interrupted, because no event crashes
--- it. In neither case do they start after a running job: a rescue would blame the first job of
--- their lease.
+-- A job that has failed starts alone, which shows whose fault a further failure is. But no event
+-- crashes a sink, so the jobs of a sink that a crash has interrupted start together again. These
+-- have an error, but neither a counted attempt nor `unreached_since`.
+--
+-- No job with an error starts behind a running one, because a rescue would blame the first job of
+-- the new lease.
 create or replace function {schema}.first_jobs(
   lane bigint, before_seq bigint, most integer, surplus integer, takes_runs boolean,
   is_sink boolean, is_owner boolean, at timestamptz,
@@ -346,14 +354,15 @@ begin
     row_ids := row_ids || locked.id;
     has_failed := has_failed or candidate.has_failed;
 
-    -- A batch is cut before the first job that another row may have to precede. `width_bucket`
-    -- counts the seqs up to a value.
+    -- Takes at most the jobs whose seqs are below both `before_seq` and the next row's place, since
+    -- a job of another row may precede the rest. `width_bucket(x, seqs)` counts the seqs up to `x`.
     jobs_taken := greatest(1, least(room, coalesce(locked.batch_size, 1),
       width_bucket(least(before_seq, candidate.next_place) - 1, (locked.batch).seqs)));
     job_ids := job_ids || coalesce((locked.batch).ids[1 : jobs_taken], array[locked.id]);
 
     if jobs_taken < locked.batch_size then
-      -- Jobs that start singly all get a row now, so that no claim rewrites the rest again.
+      -- The array has the jobs' labels. In a series, the jobs taken have 1 and the rest have none.
+      -- Jobs that start singly all get a row now, so that later claims need not divide it again.
       perform {schema}.divide_batch(locked, case
         when takes_runs then array_fill(1::bigint, array[jobs_taken])
         else (locked.batch).ids

@@ -60,9 +60,9 @@ declare
   -- The lanes that keep their turn while jobs run there.
   open_lanes bigint[] := array[shared_lane];
 
-  -- The next state of each lane that had its turn and is not empty. The jobs to add to its
-  -- `running` are a slice of `listed_ids`, because an array cannot have arrays of different
-  -- lengths.
+  -- The next state of each lane that had its turn and is not empty. An array cannot have arrays of
+  -- different lengths, so the jobs to add to each lane's `running` are all in `listed_ids`. Those
+  -- of the nth lane come after the position `slice_ends[n]`, up to `slice_ends[n + 1]`.
   listed_ids bigint[] := '{}';
   served_lanes bigint[] := '{}';
   due_ats timestamptz[] := '{}';
@@ -110,14 +110,15 @@ begin
         has_read_shared := true;
       end if;
 
-      -- A key waits while it has a running job in either lane. For an owner it waits only on
-      -- request.
+      -- A key waits while it has a running job in its own or in the shared lane. In an owner's
+      -- claim, it waits only if `keys_away` lists it.
       busy_since := shared_starts[array_position(shared_keys, lane.id)];
       must_wait := case
         when is_owner then lane.id = any(keys_away)
         else busy_since is not null or lane.running <> '{}'
       end;
 
+      -- A key that must wait takes no job, but the call still tells when its next one is due.
       select * into chosen from {schema}.first_jobs(
         lane.id, shared_place, case when must_wait then 0 else room end, surplus, takes_runs,
         is_sink, is_owner, at);
@@ -167,7 +168,7 @@ begin
     delete from {schema}.lane l where l.id = any(empty_lanes);
   end if;
 
-  -- Stores the next state of the other lanes.
+  -- Stores the next state of the other lanes. One that `is_full` gets no turn.
   if served_lanes <> '{}' then
     update {schema}.lane l
     set version = l.version + 1, in_order = false,
@@ -192,6 +193,7 @@ begin
     returning l.token into lease_token;
     perform {durable_commit};
 
+    -- The `lease_token` on the right is the variable, as `#variable_conflict` above decides.
     perform {schema}.keep_batches_whole(true);
     update {schema}.job j
     set state = 'running', lease_token = lease_token, started_at = greatest(at, j.due_at),
@@ -200,7 +202,8 @@ begin
     where j.id = any(row_ids);
   end if;
 
-  -- The floor rises in large steps, because an old snapshot keeps its replaced rows too.
+  -- The floor rises in steps of at least 4,096 places. Each step replaces its rows in
+  -- `scan_position`, and an old snapshot keeps the replaced ones from being vacuumed.
   if shared_lane = any(lane_ids) then
     perform {schema}.raise_lane_floor(shared_lane, 4096);
   end if;

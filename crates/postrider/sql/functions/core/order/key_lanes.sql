@@ -144,7 +144,8 @@ begin
       excluded.tenant, excluded.key, excluded.held, excluded.held_reason, excluded.held_job_id,
       excluded.held_at, excluded.held_until, l.version + 1);
 
-  -- A blocking job goes along at once, because the hold ends when its lane sees the job leave.
+  -- A job that blocks its key is still pending, and moves to the key's lane at once. It must be
+  -- there, because the hold ends when that lane sees the job leave.
   perform {schema}.set_apart(array[j.id], array[key_lane])
   from (
     select j.id from {schema}.job j

@@ -1,13 +1,16 @@
 -- The *floor* of a shared lane is a place below which it has no row. Claims read the lane from
 -- there, and so pass over the finished rows that an old snapshot keeps in the index.
 --
--- Unlike a scan bound, the floor is never wrong, because a job that it hid would be overtaken.
+-- The floor must never hide a job, because that job would be overtaken. In this it differs from the
+-- `scan_bounds` of `claim_jobs.sql`, which may be wrong for a while.
+--
 -- Whoever puts a row into the lane takes the floor's lock in share mode, and lowers the floor in
 -- the same transaction. A claim raises it only while nobody else has that lock.
 --
--- A floor is stored as ranges of places in `scan_position`. A claim writes a range without an upper
--- end, and a writer one for its own place. The floor is the lowest start among them. Until a claim
--- has written a range, there is no floor.
+-- A floor is stored as ranges of places in `scan_position`, and is the lowest start among them. To
+-- raise it, a claim replaces them all by one range without an upper end. To lower it, a writer adds
+-- a range with only its row's place. Until there is a range without an upper end, there is no
+-- floor.
 
 -- Returns the key of the advisory lock that protects a lane's floor.
 create or replace function {schema}.lane_floor_lock(lane bigint) returns bigint

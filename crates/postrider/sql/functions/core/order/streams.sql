@@ -10,12 +10,13 @@
 -- only on the server in `cleared_on`, because a failover may bring back running jobs that have
 -- ended.
 --
--- Whoever starts a job holds the lock of `lock_claims`, and reads the row after taking it.
+-- Whoever starts a job takes the lock of `lock_claims` first, and then reads the row of `stream`.
 --
 -- The running rows of a stream's shared lane are not listed in `lane.running`, so that a healthy
 -- round writes no row of `lane`.
 
 -- Returns whether a job of a subscription is running. It reads all leases, so it is not for claims.
+-- `is true` makes the planner find each lease's jobs by id, and not by their subscription.
 create or replace function {schema}.has_running_jobs(subscription integer) returns boolean
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 begin
@@ -41,7 +42,9 @@ begin
   insert into {schema}.stream as s (subscription_id, session_id, rank)
   select subscription, session, offered_rank
   where exists (select from {schema}.session o where o.id = session and o.ended_at is null)
-    -- A bid that would change nothing writes nothing, not even the lock of a conflict.
+    -- A bid changes nothing if the owner, whoever it is, has the offered rank, or if another
+    -- session owns the stream with a higher one. It then must not reach `on conflict`, which would
+    -- lock the row, and so write.
     and not exists (
       select from {schema}.stream s
       where s.subscription_id = subscription
@@ -126,6 +129,8 @@ begin
     return null;
   end if;
 
+  -- An earlier job may be pending in the shared lane, or in its key's lane. Running jobs do not
+  -- count (`false`), because the owner has them.
   if not {schema}.may_lease_stream(session, subscription, last_token)
       or {schema}.first_pending_place(lane) is not null
       or {schema}.keys_apart(subscription, key_lanes, false, at) <> '{}' then
@@ -137,8 +142,8 @@ begin
     returning l.token into token;
   perform {durable_commit};
 
-  -- Tokens come from the server's clock. After that was set back, the owner would not find this
-  -- lease, because it looks only above `last_token`.
+  -- Tokens come from the server's clock, so they can fall if the clock is set back. The owner would
+  -- not find such a lease, because it looks only above `last_token`.
   if token <= last_token then
     delete from {schema}.lease l where l.token = token;
     return null;

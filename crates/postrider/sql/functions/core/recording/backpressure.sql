@@ -13,8 +13,8 @@ begin
 end
 $$;
 
--- Returns whether a measurement is outdated, given when the next one was due. Engines then work off
--- the backlog but none measures it, so its limit is not enforced.
+-- Returns whether a measurement is five minutes overdue although an engine runs. The backlog may
+-- then have shrunk without anybody measuring it, so its limit is not enforced.
 create or replace function {schema}.is_unmeasured(due_at timestamptz) returns boolean
   language sql as $$
   select due_at < clock_timestamp() - interval '5 minutes' and {schema}.is_engine_running()
@@ -45,8 +45,9 @@ begin
     return;
   end if;
 
-  -- Gives the new backlog, and the seq up to which it has counted. The query is planned for each
-  -- call, so that only recent partitions are locked.
+  -- Adds to the known backlog ($1) the events after the last count ($2), up to `seq` ($3), whose
+  -- column `scope` has the limit's name ($5). Gives that sum, and the seq up to which it has
+  -- counted. The query is planned for each call, so that it locks no partition before the time $4.
   execute format(
     'select $1 + count(*) filter (where e.name = $5),
        case count(*) when 1000 then max(e.seq) else $3 end
@@ -67,7 +68,8 @@ begin
 end
 $$;
 
--- Raises PR010 if a limit refuses the event `seq`. Watched tables are exempt, as in `check_unfit`.
+-- Raises PR010 if a limit refuses the event `seq`. The trigger of a watched table, which passes the
+-- position 0, is exempt, because the application's write must not fail.
 create or replace function {schema}.check_backlog(
   type text, tenant text, seq bigint, batch_position integer) returns void language plpgsql as $$
 declare
@@ -77,8 +79,8 @@ begin
     return;
   end if;
 
-  -- A limit matters if it refuses, if the events since its last count could have reached it, or if
-  -- they are enough for another count.
+  -- A limit matters if it is refusing, if the events since its last count could have filled its
+  -- backlog, or if there are 1,000 of them, which is as many as `count_new_events` reads.
   for near_limit in
     select l.* from {schema}.backlog_limit l
     where (l.scope = 'type' and l.name = type or l.scope = 'tenant' and l.name = tenant)
@@ -141,7 +143,8 @@ begin
 
     union
 
-    -- Work that is held for its tenant's move cannot be done, and must not stop other tenants.
+    -- Leaves out the events that a tenant's move holds, which are never due and not `is_behind`.
+    -- That work cannot be done, and must not stop other tenants.
     (select f.seq, f.occurred_at
      from {schema}.fanout_failure f
      where f.is_behind or f.retry_at is distinct from 'infinity'
@@ -156,8 +159,9 @@ begin
       -- Replays and redeliveries must not stop business writes.
       where j.origin = 'fanout'
         and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
+        -- Nor must the jobs that a tenant's move holds.
         and j.due_at < (select {schema}.tenant_horizon())
-        -- Suspended jobs must not stop business writes either, since they may be waiting for them.
+        -- Nor must suspended jobs, which may be waiting for the events of those very writes.
         and (j.due_at <= now() or {unfinished_step(job => j)} is null)
       order by j.id desc limit 2000000) live
   ),
@@ -180,6 +184,7 @@ begin
     cross join {schema}.events_of_day(chunk.seqs, chunk.first, chunk.last) e
   ),
 
+  -- Each grouping set leaves the other column null, so a row counts either a tenant or a type.
   counted as (
     select coalesce('tenant ' || e.tenant, 'type ' || e.type collate "default") as label,
       count(*) as events
@@ -200,7 +205,8 @@ begin
   )
   update {schema}.backlog_limit l
   set backlog = m.backlog, counted_seq = last_seq, measured_at = started_at,
-    -- Measuring takes a twentieth of the time, but is due before `is_unmeasured` would object.
+    -- The next measurement is due after twenty times the duration of this one. Four minutes at
+    -- most keep that below the five of `is_unmeasured`.
     due_at = started_at
       + greatest(interval '1 second', least(20 * (clock_timestamp() - started_at), '4 minutes')),
     -- A refusal begins at the limit, and ends at nine tenths of it.
@@ -218,7 +224,7 @@ $$;
 create or replace function {schema}.limit_backlog(scope text, name text, backlog_max integer)
   returns text language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
-  perform {schema}.check_text(scope, nullif(name, ''), 255, null);
+  perform {schema}.check_text(scope, nullif(name, ''), bytes_max => 255, batch_position => null);
   if backlog_max not between 1 and 1000000 then
     perform {schema}.refuse('PR002', 'backlog_max', 'backlog_max: must be between 1 and 1,000,000');
   end if;
@@ -237,7 +243,7 @@ begin
   end if;
 
   if scope = 'type' and not exists (select from {schema}.event_type t where t.type = name) then
-    perform {schema}.check_undeclared(name, null);
+    perform {schema}.check_undeclared(name, batch_position => null);
   end if;
   if (select count(*) from {schema}.backlog_limit) >= 1000 then
     perform {schema}.refuse('PR002', scope, scope || ': there are already 1,000 backlog limits',
@@ -246,7 +252,7 @@ begin
 
   insert into {schema}.backlog_limit (scope, name, backlog_max)
     values (limit_backlog.scope, limit_backlog.name, limit_backlog.backlog_max);
-  perform {schema}.measure_backlogs('infinity');
+  perform {schema}.measure_backlogs(at => 'infinity');
   return 'set';
 end
 $$;

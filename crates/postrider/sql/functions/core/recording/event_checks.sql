@@ -3,6 +3,8 @@
 --
 -- A `check_` function raises an error through `refuse`. Its `batch_position` is the position in a
 -- batch, null for a single call, or 0 for the trigger of a watched table.
+--
+-- The last two arguments of the `jsonb_path_` functions pass no variables, and suppress errors.
 
 -- Returns whether a text is a valid name: not empty, within `bytes_max`, and free of control
 -- characters. The planner inlines this function.
@@ -207,8 +209,12 @@ end
 $$;
 
 -- Returns whether the data meets those rules of a schema that no JSON path can express. Each rule
--- in `texts` has a `path`, the JSON type `of` the values that it applies to, and the range of their
--- `length`. That is a string's characters, an object's properties, or an array's duplicate items.
+-- in the array `texts` has these members:
+--
+--   path    selects the values to check
+--   of      their JSON type, by default 'string'. Values of other types pass
+--   length  the least and the most characters of a string, properties of an object, or duplicate
+--           items of an array
 create or replace function {schema}.texts_fit(data jsonb, texts jsonb) returns boolean
   language sql immutable as $$
   select not exists (
@@ -257,7 +263,8 @@ begin
     return;
   end if;
 
-  -- Describes the first rule that the data breaks, by where it applies and what it demands.
+  -- Describes the first rule that the data breaks, by where it applies and what it demands. A rule
+  -- with a `length` is one for `texts_fit`. The `path` of any other is true for a violation.
   select format('data: %s must %s',
     case rule ->> 'at' when '' then 'it' else rule ->> 'at' end, rule ->> 'must')
   into problem

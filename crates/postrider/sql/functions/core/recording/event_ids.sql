@@ -2,7 +2,8 @@
 -- stored in `record_key` with a hash of the content, so that a repeated call records nothing.
 
 -- Generates a UUIDv7 for `occurred_at`: twelve hex digits of milliseconds (the first is 0 until the
--- year 2527), then the version. The planner inlines this function.
+-- year 2527), then the version digit 7, then what a random UUID has after its own version digit.
+-- The planner inlines this function.
 create or replace function {schema}.event_id(occurred_at timestamptz) returns uuid
   language sql volatile as $$
   select ('0' || to_hex(floor(date_part('epoch', occurred_at) * 1000)::bigint) || '7'
@@ -10,7 +11,8 @@ create or replace function {schema}.event_id(occurred_at timestamptz) returns uu
 $$;
 
 -- Returns the time in a UUIDv7, which its first 48 bits have in milliseconds, or null for another
--- UUID. The planner inlines this function.
+-- UUID. The pattern tests the digits of the version and the variant. The planner inlines this
+-- function.
 create or replace function {schema}.id_time(id text) returns timestamptz
   language sql immutable as $$
   select case when id ~* '^.{14}7.{4}[89ab]'

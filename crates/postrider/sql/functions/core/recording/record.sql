@@ -81,7 +81,7 @@ begin
   -- Any other event is checked in full, and inserted unless a check refuses it.
   if not found then
     -- Drawing the seq has taken a transaction id, which `refuse` must not take for a write of the
-    -- caller. `record_many` may have made the same setting, so it is restored afterwards.
+    -- caller. `record_many` may have set `is_first_write` too, so its value is restored afterwards.
     if earlier_xid is null then
       outer_setting := coalesce(current_setting('postrider.is_first_write', true), '');
       perform set_config('postrider.is_first_write', 'on', true);

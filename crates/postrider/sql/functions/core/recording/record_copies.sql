@@ -1,5 +1,5 @@
--- `record_copies`: records events that Postrider has printed, even those that `record` would
--- refuse.
+-- `record_copies`: records *copies*, which are events that a command such as `postrider tail` has
+-- printed, even those that `record` would refuse.
 --
 -- A source of incoming webhooks may have accepted an event over `data_bytes_max`, and some types
 -- are reserved or declared only by their first event. A producer must not get around these limits,
@@ -36,6 +36,7 @@ begin
     or exists (
       select from {schema}.subscription s where copied.type in (s.discard_event, s.cancel_event));
 
+  -- Checks the type and its schema, unless the type is undeclared and left to the relay.
   if not is_declared and starts_with(copied.type, 'postrider.endpoint.') then
     perform {schema}.refuse('PR001', 'type',
       format('type: %s is not declared', to_json(copied.type)),

@@ -76,8 +76,8 @@ $$;
 -- Returns whether one statement can write a batch: every event is valid, and its type is declared,
 -- has no backlog limit and accepts its data.
 --
--- An invalid event raises no error here. The caller must get the batch's first error, and that may
--- be a taken id of an earlier event, which only `record` finds.
+-- An invalid event raises no error here. The caller must get the batch's first error, and an
+-- earlier event may have an id that was recorded with other content, which only `record` finds.
 create or replace function {schema}.check_events(events jsonb) returns boolean
   language plpgsql as $$
 declare
@@ -94,8 +94,9 @@ declare
     select to_jsonb(t.type) from {schema}.event_type t
     where t.type = events -> 0 ->> 'type' and t.rules is null and not t.is_limited);
 begin
-  -- The query passes over the typical events, which are plainly valid. The loop checks the others
-  -- in full. `->> 0` gives the text of a JSON string.
+  -- The query leaves out the typical events, for which its `case` is true: `when` finds their
+  -- fields valid, and `then` their type and data. The loop checks the others in full. `->> 0` gives
+  -- the text of a JSON string, and `offset 0` has each field extracted only once.
   for event, place in
     select b.event, b.place
     from (
