@@ -1,9 +1,11 @@
 -- Returns the `grant` statements that give existing roles the privileges which this release needs
 -- and they lack. One row for each statement.
-with {privileges},
+with
+-- Gives the CTE `needed`: the privileges that each kind of role needs on each object.
+{privileges},
 
 -- The database roles (`grantee`) that have each of Postrider's kinds of role (`role`). A kind is
--- recognized by a privilege that only it needs.
+-- recognized by a privilege that only it needs. PUBLIC, whose oid is 0, and the owner are left out.
 grantees as (
   -- An engine may insert into `lease`, and an operator into `access_token`.
   select sign.role, acl.grantee

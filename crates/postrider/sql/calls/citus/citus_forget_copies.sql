@@ -3,6 +3,9 @@
 -- Older releases let Citus copy these, but no tables, from the coordinator to every node. Deleting
 -- an object from `pg_dist_object` ends its copying. A node on which Postrider is not installed has
 -- nothing but the copies. There they are dropped too, so that the node can be migrated.
+--
+-- `citus_call` is left alone, because it must exist on every node. So is a schema without the
+-- function `wake_keys`, which is not Postrider's.
 do $$
 declare
   copy record;

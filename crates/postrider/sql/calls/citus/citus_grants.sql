@@ -1,6 +1,8 @@
 -- Returns the `grant` statements that give roles on another node of the cluster the privileges that
 -- they have on this one. Always one row, with all statements in one text.
-with {privileges}
+with
+-- Gives the CTE `needed`: the objects on which Postrider's roles need privileges.
+{privileges}
 
 select coalesce(string_agg(
   distinct format('grant %s on %s to %s', a.privilege_type, n.object, a.grantee::regrole),

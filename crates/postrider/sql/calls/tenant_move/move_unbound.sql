@@ -16,4 +16,5 @@ select t.*, e.tenant::text, e.globs,
    where d.name = 'webhook.delivery' and d.deleted_at is null) as delivery_kind
 from taken t
 left join {schema}.endpoint_secret s on t.kind = 'secret' and s.id = t.new_id
+-- `new_id` is the id of a secret or, for headers, that of the endpoint.
 join {schema}.endpoint e on e.id = coalesce(s.endpoint_id, t.new_id)

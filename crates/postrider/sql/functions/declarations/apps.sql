@@ -12,8 +12,8 @@
 -- has the app version of each process.
 --
 -- A drop has no effect while any process still declares the object, so that a deployment can
--- replace its processes one by one. After that, a periodic job is paused if its row says `pauses`.
--- It stays paused until somebody declares or resumes it.
+-- replace its processes one by one. After that, a periodic job is paused if `pauses` is true in
+-- its row of `app_declaration`. It stays paused until somebody declares or resumes it.
 --
 -- The functions that write lock all of `app_declaration`, because they change many rows in no
 -- particular order.
@@ -98,7 +98,8 @@ create or replace function {schema}.dropped_declarations()
     select 'periodic ' || p.id from {schema}.periodic p join handled h on h.name = p.kind
   ),
 
-  -- The objects of plan files, which no app can drop.
+  -- The objects of plan files, which no app can drop. An endpoint yields '', because a null would
+  -- make the `not in` below null for every other object.
   planned as materialized (
     select coalesce(
       'subscription ' || a.subscription_id, 'periodic ' || a.periodic_id, 'watch ' || a.watch_id,
@@ -115,7 +116,8 @@ create or replace function {schema}.dropped_declarations()
   where (
       -- The latest start did not declare the object.
       d.dropped_at is not null
-      -- Or a process has run with it, and the app now runs without it, as after a rollback.
+      -- Or a process has run with the object since it was declared, and the app now runs without
+      -- it, as after a rollback.
       or d.has_run
         and d.app_id in (select l.app_id from live l)
         and o.object not in (select r.object from running r))
@@ -145,6 +147,7 @@ create or replace function {schema}.objects_to_restore() returns text[] language
     join app_versions v on v.app_id = d.app_id
     where d.dropped_at is not null
     group by d.object
+    -- Every live app version declares the object, and one that does not has ended since the drop.
     having bool_and(d.object = any(v.objects)) filter (where v.is_live)
       and bool_or(v.ended_at > d.dropped_at and d.object <> all(v.objects)))
 $$;
@@ -217,7 +220,7 @@ create or replace function {schema}.earlier_apps(name text, objects text[]) retu
   language plpgsql stable as $$
 declare
   -- Different apps may well declare the same watch. So only subscriptions and kinds identify an
-  -- app, unless it has none.
+  -- app. If the app has neither, all its objects do.
   identifying_objects text[] := coalesce(
     nullif(array(select o from unnest(objects) o where starts_with(o, 'subscription ')), '{}'),
     objects);
@@ -255,8 +258,9 @@ create or replace function {schema}.objects_to_drop(app_name text, objects text[
         and case
           -- A process of another app declares the object.
           when a.app_id is not null then a.app_id <> d.app_id and o.object = any(a.objects)
-          -- A process without an app handles it. A process of a fleet has two sessions with the
-          -- same name, and only that of its lease has the app.
+          -- A process without an app handles the object. A process of a fleet has two sessions with
+          -- the same name, and only the one with the fleet's lease has the app. So a session does
+          -- not count if its `twin` has an app.
           else o.sort <> 'timer'
             and not exists (
               select from {schema}.app_session twin_app
@@ -269,8 +273,9 @@ create or replace function {schema}.objects_to_drop(app_name text, objects text[
 $$;
 
 -- Stores what an app declares when it starts. Returns the app's id, and the objects that `labels`
--- name. `disabled` labels the periodic jobs that the app turns off. They count as dropped and will
--- be paused, whoever has declared them.
+-- name. `pauses` says whether the periodic jobs that the app drops will be paused. `disabled`
+-- labels the periodic jobs that the app turns off. They count as dropped and will be paused,
+-- whoever has declared them.
 create or replace function {schema}.declare_app(
   name text, labels text[], disabled text[], pauses boolean, out id uuid, out objects text[])
   language plpgsql security definer set search_path = pg_catalog, pg_temp set jit = off as $$

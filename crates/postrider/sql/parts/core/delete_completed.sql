@@ -17,6 +17,7 @@
 completed as (
   delete from {schema}.job j
   where j.id = any((select {ids})::bigint[])
+    -- The job must still have the token that `tokens` gives for it. Otherwise its position is null.
     and {position_of_job(id => j.id, token => j.lease_token, ids => {ids}, tokens => {tokens})} > 0
     -- The token must be this session's, because after a restore or a failover that lost records,
     -- another session may get the same id and token.
@@ -36,8 +37,9 @@ completed as (
 released_leases as (
   delete from {schema}.lease l
   where l.token = any((select {emptied_tokens})::bigint[])
-    -- Unlike `=`, this cannot use lease_of_session.
+    -- Means `=`, but keeps the planner from using lease_of_session.
     and l.session_id is not distinct from {session}
+    -- No job of the lease may be outside this settle and still carry the lease's token.
     and not exists (
       select from (select unnest(l.job_ids) as id) h
       where {position_of_job(id => h.id, token => l.token, ids => {ids}, tokens => {tokens})}

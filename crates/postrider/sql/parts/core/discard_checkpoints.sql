@@ -14,7 +14,8 @@ set floor = null
 where s.floor is not null
   and ({is_foreign} or exists (
     select from generate_series(2, cardinality(s.floor), 2) pair
-    -- The first test spares most transactions the id that `pg_current_xact_id` would assign.
+    -- `s.floor[pair]` is a transaction id. Comparing it with the snapshot first spares most callers
+    -- the id of their own that `pg_current_xact_id` would assign.
     where case
       when s.floor[pair] >= pg_snapshot_xmax(pg_current_snapshot())::text::bigint
         then s.floor[pair] > pg_current_xact_id()::text::bigint

@@ -13,6 +13,7 @@
 --
 -- Gives two statements of PL/pgSQL.
 lock table only {schema}.owed in row exclusive mode;
+-- The condition is always true. It assigns the transaction id before `nextval` runs.
 {variable} := case
   when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq')
 end

@@ -1,5 +1,6 @@
 -- Finds the event that an ordered event has to wait for: the first earlier one of its key whose
--- fan-out is failing, or is itself waiting. A failure whose type is unknown counts too.
+-- fan-out is failing, or is itself waiting. Only events of an ordered type count, and those whose
+-- type is unknown.
 --
 -- Takes:
 --   {event}  a row with `tenant`, `key` and `seq`

@@ -67,9 +67,9 @@ lists as materialized (
 
   union all
 
-  -- The subscriptions that filter or coalesce. Each may have two further lists: one of the events
-  -- with a `filter_error`, whose jobs the function has stored, and one of the events that share the
-  -- job of a later event, their *leader*.
+  -- The subscriptions that filter or coalesce. Each may have two further lists, for which no job is
+  -- inserted below. One has a `filter_error`, and `select_events` has stored its jobs. The other
+  -- has `leaders`: each of its events shares the job of a later event, its *leader*.
   select *
   from {schema}.select_events(
     array(select distinct c.subscription_id from candidates c where c.selects),
@@ -120,8 +120,8 @@ lanes_woken as (
   {wake_lanes(jobs => inserted)}
 ),
 
--- For the other subscriptions, inserts batches. Yields the number of jobs of each, and whether they
--- have started, which they can only do in a stream.
+-- For the subscriptions with batches, inserts those. Yields the number of jobs of each list, and
+-- whether they have started, which only the jobs of a stream can.
 batched as materialized (
   select cardinality(w.ids) as jobs,
     {schema}.insert_batches(
@@ -149,6 +149,7 @@ recorded as (
     coalesce(array_agg(d.job_id) filter (where d.job_id is not null), '{}'),
     -- `coalesced_into` is null unless some subscription has coalesced the event. Then it has an
     -- element for each of `job_ids`: the leader's seq, or null where the job is the event's own.
+    -- The subquery saves building that array when no subscription filters or coalesces.
     case when count(d.leader) > 0 then
       array_agg(d.leader)
         filter (where (select bool_or(c.selects) from candidates c) and d.job_id is not null)

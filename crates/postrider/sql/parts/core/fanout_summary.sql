@@ -27,7 +27,8 @@ select fanned.events,
   created.filter_errors,
   (streamed.started = created.deliveries) is true as has_started_all,
 
-  -- Stays silent once the notification queue is half full, because a full one fails the commit.
+  -- The payload says whether all jobs have started, as `has_started_all` does. Nothing is sent once
+  -- the notification queue is half full, because a full one fails the commit.
   case when fanned.events > 0 and pg_notification_queue_usage() < 0.5 then
     pg_notify(
       {channel}, case when streamed.started = created.deliveries then 'started' else 'fanned' end)
@@ -57,6 +58,8 @@ select fanned.events,
 from
   (select count(*) as events from {taken} taken) fanned,
 
+  -- `deliveries` includes the jobs whose filter has failed. `select_events` gives the error's text
+  -- for ten subscriptions at most, and an empty text for the others.
   (select sum(cardinality(ids)) as deliveries,
      coalesce(sum(cardinality(ids)) filter (where filter_error is null), 0) as jobs,
      jsonb_object_agg(subscription_id, filter_error)

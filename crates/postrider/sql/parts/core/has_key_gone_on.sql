@@ -13,4 +13,5 @@
   and {job}.id not in (
     select parked.held_job_id
     from {schema}.lane parked
+    -- The test of `held` repeats the predicate of lane_held, so that the index can be used.
     where parked.held is not null and parked.held_job_id is not null))

@@ -1,4 +1,5 @@
--- Decides whether a stream has an owner: a live session that has not released it.
+-- Decides whether a stream has an owner: a live session that has not released it. A release sets
+-- `rank` to null.
 --
 -- Takes:
 --   {stream}  the alias of a row of `stream`

@@ -1,6 +1,6 @@
 -- Decides whether a session delivers for a subscription with a built-in sink. It does if:
 --
--- - It is that of an engine, and not of a pull.
+-- - The session belongs to an engine. That of a pull has 'pull' in the column `version`.
 -- - The engine has that kind of sink. One whose `sinks` are null is older than that column, and is
 --   taken to have them all.
 -- - The engine has not failed to open this subscription's sink. A process of a fleet has a second

@@ -10,7 +10,7 @@
 -- Gives the CTE `retried (lane_id)`, with a row for each job, and its helpers `gone` and
 -- `lanes_woken`.
 
--- Takes the jobs out of the history.
+-- Takes the jobs out of the history, and computes the attempts and the lane that each gets.
 gone as (
   delete from {schema}.job_history h
   using {schema}.subscription s
@@ -47,6 +47,7 @@ retried as (
   select g.id, g.event_seq, g.event_occurred_at, g.tenant,
     {kept_columns},
     {now}, g.attempt, g.new_extra_attempts, g.attempt,
+    -- `ended_because` of a pending job says how its last attempt ended, so only a failure is kept.
     case when {has_failed(job => g)} then {reason_of(job => g)} end,
     g.last_error, g.lane_id,
     case when g.in_order then coalesce(g.event_seq, g.id) end

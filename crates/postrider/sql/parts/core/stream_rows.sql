@@ -4,7 +4,7 @@
 -- Takes:
 --   {session}
 --   {subscriptions}  an integer[]
---   {after}          a bigint[] with the token of the latest lease that it has received of each
+--   {after}          a bigint[]: for each stream, the latest lease that the owner has received
 --
 -- Gives a query for rows of `job`. Indexes: lease_pkey, job_pkey.
 select j.*

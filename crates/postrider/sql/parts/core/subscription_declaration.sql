@@ -24,7 +24,8 @@
 --   :discard_event     text      the type of event to record when a job is discarded, or null
 --   :cancel_event      text      the same for a cancelled job
 --
--- Gives a query of one row, with a column for each parameter.
+-- Gives a query of one row, with a column for each parameter. `is_pipelined` is true or null, which
+-- is how `subscription` stores it.
 select :globs as globs, :tenant as tenant, :filter::jsonpath as filter, :sink as sink,
   :coalesces as coalesces, :queue as queue, :max_attempts as max_attempts, :backoff as backoff,
   :timeout_ms as timeout_ms, :priority as priority, :version as version, :lane_by as lane_by,

@@ -27,8 +27,8 @@ handled as materialized (
       -- A process that delivers webhooks also fans them out.
       when s.sink = 'webhook'
         then exists (select from registered r where r.name = 'webhook.delivery')
-      -- Handlers and workers register. A pull without a worker has the subscription's name in that
-      -- of its session.
+      -- Handlers and workers register. A pull without a worker does not, but its session is named
+      -- after the subscription.
       when s.sink in ('handler', 'pull')
         then s.id in (select r.id from registered r)
           or 'pull ' || s.name in (select o.name from live o where o.version = 'pull')

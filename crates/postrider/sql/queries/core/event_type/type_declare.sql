@@ -21,6 +21,7 @@ from unnest(
   :types::text[], :descriptions::text[], :exposures::text[], :versions::integer[],
   :schemas::jsonb[], :schema_checks::text[], :rules::jsonb[]
 ) d(type, description, exposure, version, schema, schema_check, rules)
+-- A type whose validation is off stores no compiled schema.
 cross join lateral (select case when d.schema_check <> 'off' then d.rules end) c(rules)
 on conflict (type) do update
 set

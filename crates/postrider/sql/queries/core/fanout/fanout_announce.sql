@@ -1,8 +1,8 @@
 -- Notifies the other processes of a `fanout_single`, and tells whether another event is owed. The
 -- other fan-outs notify in their own transaction.
 --
--- Commits that notify queue for one lock. The statement therefore turns off the short lock timeout
--- of the leader's connection.
+-- All transactions that notify must wait for one lock when they commit. The statement therefore
+-- turns off the short lock timeout of the leader's connection.
 --
 -- Parameters:
 --   :payload  text    a fixed word, never data

@@ -55,6 +55,7 @@ taken as (
   returning f.seq, f.occurred_at
 ),
 
+-- Gives the CTE `events`: the taken events, with the columns that decide their routes.
 {read_events(chosen => taken)},
 
 {fan_out(chosen => taken, taken => events)}

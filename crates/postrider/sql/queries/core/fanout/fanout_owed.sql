@@ -25,11 +25,13 @@ with locked as materialized (
   {lock_owed(above => :above, events_max => :events_max)}
 ),
 
+-- Gives the CTEs `chosen_list`, `events` and `candidates`, which are read below.
 {read_events(chosen => locked)},
 
 -- The locked events that must wait, to keep the order of their keys. A *deferred* event stays owed.
 -- One that is set *behind* a failing event has moved to `fanout_failure`. `seqs` has both kinds.
--- If no subscription of these types is ordered, the null argument skips the strict function.
+-- If no subscription of these types is ordered, `keep_order` gets a null checkpoint. It is a strict
+-- function, so it is then not called, and no event waits.
 waiting as materialized (
   select coalesce(w.deferred, '{}') as deferred, w.deferred || w.behind as seqs
   from chosen_list c,

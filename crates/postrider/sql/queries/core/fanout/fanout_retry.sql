@@ -1,9 +1,9 @@
 -- Fans out one event whose fan-out has failed before. The caller has committed the attempt, and
 -- holds the routing lock in share mode.
 --
--- An event for an ordered subscription stays while an earlier such event of its key is unresolved.
--- If that one is owed, this one is *deferred*, and the caller refunds the attempt. If it is
--- failing, this one is set *behind* it, and `fanout_behind` takes it later.
+-- An event for an ordered subscription must wait for the earlier such events of its key. If one of
+-- those is still owed, the event is *deferred*, and the caller refunds the attempt. If one of those
+-- is failing, the event is set *behind* it, and `fanout_behind` takes the event later.
 --
 -- Parameters:
 --   :seq         bigint
@@ -39,8 +39,8 @@ earlier_owed as materialized (
   limit 1001
 ),
 
--- The event, if one of those has its key. With more than 1,000 of them, it waits without that
--- check.
+-- The event, if an earlier owed event has its key and an ordered type. If over 1,000 earlier events
+-- are owed, the event is deferred without that check.
 deferred as materialized (
   select k.seq
   from ordered k
@@ -81,6 +81,7 @@ taken as (
   returning f.seq, f.occurred_at
 ),
 
+-- Gives the CTE `events`: the taken event, with the columns that decide its routes.
 {read_events(chosen => taken)},
 
 {fan_out(chosen => taken, taken => events, deferred => array(select seq from deferred))}

@@ -1,6 +1,6 @@
 -- Notifies the workers that jobs may be due, if several were added since the caller last looked.
--- The leader does this for the writers, which send no notifications while it does not hold the wake
--- lock.
+-- The caller is the leader among the relays. It does this for the writers, which send no
+-- notifications while the leader does not hold the wake lock.
 --
 -- Parameters:
 --   :id_min  bigint  the newest job must have at least this id

@@ -1,5 +1,6 @@
--- Treats the first waiting event of each key as failed, so that it is retried on its own. Runs
--- after `fanout_behind` has failed, to find the event that is at fault.
+-- Of the events that wait behind a failed one (`is_behind`), treats the first of each key as failed
+-- too, so that it is retried on its own. Runs after `fanout_behind` has failed, to find the event
+-- that is at fault.
 --
 -- Index: all of fanout_failure_behind.
 update {schema}.fanout_failure f

@@ -32,5 +32,6 @@ select c.seq, c.attempts,
    where b.is_behind
    order by b.tenant, b.key, b.seq
    limit 1) is not null as has_behind
+-- The empty select yields one row, even if nothing was claimed.
 from (select) one
 left join claimed c on true

@@ -24,5 +24,6 @@ insert into {schema}.fanout_failure (seq, occurred_at, tenant, key, type, attemp
 select t.seq, t.occurred_at, coalesce(e.tenant, ''), coalesce(e.key, ''), e.type, 1,
   now() + (:first_delay_us + :clock_shift) * interval '1 microsecond'
 from taken t
+-- An event whose row is missing moves too, with an empty tenant and key and without a type.
 left join {schema}.event_at(t.seq, t.occurred_at) e on true
 returning seq, attempts

@@ -6,4 +6,5 @@
 --   :together  boolean   whether those of one batch stay together in a row
 --
 -- Index: job_batches. Always one row: the jobs that were in a batch, which are now locked.
+-- The last argument, `waits`, makes the function wait for a locked batch instead of skipping it.
 select {schema}.split_off(:ids, :tokens, :together, true) as ids

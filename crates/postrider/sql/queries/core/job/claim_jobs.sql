@@ -130,6 +130,8 @@ select (select token from leased) as lease_token, policy.*,
   -- The worker's next scan bound for this priority.
   (select min(h.due_at) from heads h where h.priority = c.priority) as first_due_at,
   c.is_batched, c.id as subscription_id, c.priority, 'enqueue' as origin, r.*,
+  -- More may be due if the claim is full, or if there is a second head. With batches, the number of
+  -- rows does not tell whether the claim is full.
   c.is_batched or cardinality(c.ids) = :jobs_max or exists (select from heads offset 1) as has_more
 from claimed c
 cross join lateral (

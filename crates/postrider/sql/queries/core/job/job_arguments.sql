@@ -18,7 +18,8 @@ cross join lateral (
   from {schema}.job_history h
   where h.id = n.id
   limit 1) j
--- Checks the sizes that are cheapest to know first: stored, then decompressed, then as text.
+-- Checks the sizes that are cheapest to know first: stored, then decompressed, then as text. `#>
+-- '{}'` yields the whole value, decompressed.
 where case
   when pg_column_size(j.arguments) > :bytes_max / 2 then false
   when pg_column_size(j.arguments #> '{}') > :bytes_max then false

@@ -3,5 +3,5 @@
 -- Parameters:
 --   :id  bigint  the job
 --
--- Index: the primary key of job_discarded. Its rows mean nothing.
+-- Index: the primary key of job_discarded. The result means nothing.
 select {schema}.skip_parked_job(:id)

@@ -28,7 +28,7 @@
 -- Always one row: the tokens of the examined leases, the numbers of rescued and of ended jobs,
 -- whether a batch was split, and the subscription of each job that is retried or discarded.
 with
--- All leases of the sessions that ended lately.
+-- All leases of the sessions that ended lately. `is_for_later` marks those beyond `:leases_max`.
 abandoned as materialized (
   select l.token, l.job_ids, l.session_id, s.name, s.worker_id,
     row_number() over (order by l.token) > :leases_max as is_for_later
@@ -37,8 +37,8 @@ abandoned as materialized (
   where s.ended_at > clock_timestamp() - :ended_within_us * interval '1 microsecond'
 ),
 
--- The leases to rescue now. A single lease of a session is never left for later, because its job
--- would then seem to have run alone.
+-- The leases to rescue now. If just one lease of a session would be left for later, it is taken
+-- too, because the next rescue would think that its job had run alone.
 examined as materialized (
   select *
   from (
@@ -56,8 +56,9 @@ with_handler as not materialized (
     and s.name not in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
 ),
 
--- The sessions in which more than one handler was running. An ordered lane runs one job at a time,
--- so all its jobs have the same `runner`.
+-- The sessions in which more than one handler was running. A `runner` stands for one running
+-- handler. It is the job's id or, because an ordered lane runs one job at a time, the negated id of
+-- that lane.
 crowded as materialized (
   select a.session_id
   from abandoned a
@@ -142,8 +143,9 @@ judged as materialized (
       and not is_spared
       and coalesce(k.crashes, 0) < 10 as is_excused) excused
 
-  -- The number of earlier attempts that still count, or 0 without progress. A step of the last
-  -- attempt is no progress, because the handler may have stored a compensation.
+  -- `forgiven` is the number of earlier attempts that stop counting. The first factor is 1 if the
+  -- lost attempt has stored a step, and otherwise 0. A step of the last attempt is no progress,
+  -- because the handler may have stored a compensation.
   cross join lateral (
     select (k.attempt < s.max_attempts::bigint + k.extra_attempts
         and {made_progress(job => k)})::integer

@@ -16,13 +16,16 @@
 -- Always one row, like that of `claim_lanes`. `has_series` says whether the lease may contain a
 -- series: several consecutive jobs of one key. `lease_batches` reads the jobs after the commit.
 -- Frequent: keeps its plan behind a pooler.
-with {pick_lanes(
+with
+-- Gives the CTEs `pick`, the chosen subscription, and `moment`, the claim's time.
+{pick_lanes(
   session => :session,
   subscriptions => :subscriptions,
   scan_bound => :scan_bound,
   which => s.batch_max is not null)},
 
--- `claim_by_key` does the claim itself, in the chosen subscription.
+-- `claim_by_key` does the claim itself, in the chosen subscription. Its two boolean arguments say
+-- whether it may take a series, and whether the subscription delivers to a sink.
 claimed as materialized (
   select c.lease_token, c.next_turn_at, r.has_series, s.max_attempts, s.backoff, s.timeout_ms,
     s.lane_on_failure, s.former_names
@@ -34,9 +37,9 @@ claimed as materialized (
   where s.id = (select id from pick)
 )
 
--- `has_more` and `next_turn_us` tell the worker when to claim again. If other subscriptions have a
--- turn too, that is at once after a claim that got jobs. After one that got none, it is in 5 ms,
--- because the next claim might pick the same subscription.
+-- `has_more` and `next_turn_us` tell the worker when to claim again. `with_turn > 1` means that
+-- other subscriptions have a turn too. The worker then claims again at once if this claim got jobs.
+-- If it got none, the worker waits 5 ms, because the next claim might pick the same subscription.
 select (p.with_turn > 1 and c.lease_token is not null or c.next_turn_at <= m.at) is true
     as has_more,
   p.first_turn_at as turn_at,

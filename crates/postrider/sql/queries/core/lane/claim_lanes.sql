@@ -36,7 +36,9 @@
 -- Always one row. `lease_token` is null if no job was claimed. `lease_jobs` reads the jobs after
 -- the commit.
 -- Frequent: keeps its plan behind a pooler.
-with {pick_lanes(
+with
+-- Gives the CTEs `pick`, the chosen subscription with its limits, and `moment`, the claim's time.
+{pick_lanes(
   session => :session,
   subscriptions => :subscriptions,
   scan_bound => :scan_bound,
@@ -70,7 +72,8 @@ served as materialized (
       when p.in_order and n.rate_jobs is null
         then case when l.running <> '{}' then 0 else :prefetch_depth end
       -- Any other lane starts the least of its free slots, its fair share of the claim (at least
-      -- one job), and the tokens in its bucket. Without a rate the last is null, and drops out.
+      -- one job), and the tokens in its bucket. Without a rate the number of tokens is null, which
+      -- `least` ignores.
       else greatest(
         0,
         least(
@@ -242,7 +245,7 @@ deleted_lanes as (
   where l.id = any(array(select id from result where is_unused))
 ),
 
--- Stores the new state of the other lanes. `turn_at` is a generated column, which depends on it.
+-- Stores the new state of the other lanes. The generated column `turn_at` is computed from that.
 updated_lanes as (
   update {schema}.lane l
   set running = l.running || r.started,

@@ -26,6 +26,7 @@ held as (
     from {schema}.lane l
     where l.subscription_id = s.id
       and l.held is not null
+      -- `>=` adds nothing to the comparison of rows, but can bound the scan of lane_held.
       and (:after_held_at is null
         or l.held_at >= :after_held_at and (l.held_at, l.id) > (:after_held_at, :after_id))
     order by l.held_at, l.id

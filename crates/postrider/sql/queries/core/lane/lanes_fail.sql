@@ -9,7 +9,7 @@
 --                      or 'blocked' (the lane waits while the job is retried)
 --   :errors  text[]    the error of each
 --
--- Indexes: lane_pkey, the primary keys of job, job_history and event. Its rows mean nothing.
+-- Indexes: lane_pkey, the primary keys of job, job_history and event. The result means nothing.
 -- Frequent: keeps its plan behind a pooler.
 with
 -- The heads that are still in the state that their cause implies: pending if it is 'blocked', and

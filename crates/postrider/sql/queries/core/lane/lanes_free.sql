@@ -6,7 +6,8 @@
 -- parked lane once an operator has retried that job.
 --
 -- A shared lane is never full, and gets a turn at once if jobs wait in it: their keys may be free
--- now. Any lane of a stream gets its turn back, because its owner may take more of a running key.
+-- now. No lane of a stream is full either, because the stream's owner may take more jobs of a key
+-- that is running.
 --
 -- Parameters:
 --   :lanes  bigint[]  lanes that the caller has locked with `lanes_lock`

@@ -1,8 +1,8 @@
 -- Lists those of the given subscriptions that have lanes. If their lanes are being redefined,
 -- `lanes_change_up_to` is the last job that may still need moving to a new lane.
 --
--- Also lists the subscriptions without a handler whose jobs need moving, because any worker moves
--- those.
+-- Also lists every subscription without a handler whose jobs need moving, even if it was not given,
+-- because any worker may move such jobs.
 --
 -- Parameters:
 --   :subscriptions  integer[]  those that the process handles

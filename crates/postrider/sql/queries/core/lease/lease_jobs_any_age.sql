@@ -17,7 +17,8 @@ from (
   from {schema}.job j
   where j.id = any((select l.job_ids from {schema}.lease l where l.token = :token)::bigint[])
     and j.lease_token = :token
-    -- This condition is always true. It takes the lock that `events_of_day` requires.
+    -- This condition is always true, because a partitioned table has no rows of its own. It locks
+    -- `event`, which `events_of_day` requires.
     and not exists (select from only {schema}.event)
   group by date_trunc('day', j.event_occurred_at, 'UTC')) d
 -- Uses a full join because that is never a nested loop, which would be quadratic here.

@@ -8,6 +8,7 @@
 -- Frequent: keeps its plan behind a pooler.
 select {lease_job_columns(job => j, event => e, subscription => s)}
 from {schema}.job j
+-- Rows of nulls stand in for the event and the subscription.
 cross join (select (null::{schema}.event).*) e
 cross join (select (null::{schema}.subscription).*) s
 where j.id = any((select l.job_ids from {schema}.lease l where l.token = :token)::bigint[])

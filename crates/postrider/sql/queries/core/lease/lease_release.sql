@@ -8,6 +8,7 @@
 -- job.
 -- Frequent: keeps its plan behind a pooler.
 delete from {schema}.lease l
+-- The subquery hides the array's length, or each short array would be planned anew.
 where l.token = any((select :tokens)::bigint[])
   and not exists (
     select from unnest(l.job_ids) h(id)

@@ -9,4 +9,5 @@
 update {schema}.session s
 set floor = :checkpoint
 from (select set_config('synchronous_commit', 'off', true) as is_set) c
+-- The test of `is_set` is always true. It makes sure that `set_config` runs.
 where s.id = :session and s.ended_at is null and c.is_set = 'off'

@@ -6,7 +6,7 @@
 -- Index: owed_pkey from the watermark.
 --
 -- Always one row:
---   next_id       the next transaction id. `age` counts back from it, without consuming one.
+--   next_id       the next transaction id. An id plus its `age` yields that, without consuming one.
 --   oldest_id     the oldest running transaction
 --   ended_before  one past the newest *finished* transaction. That is not the next id, because a
 --                 running writer may have a higher one.

@@ -10,12 +10,14 @@
 -- lane_call_due; session_pkey.
 -- No row: there is no such subscription.
 select s.id, s.name,
+  -- The sink's real name: a custom sink has 'webhook' in `sink`, and its name in `custom_sink`.
   coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.queue,
   s.lane_by is not null as has_lanes,
   s.batch_max is not null as is_batched,
   s.lanes_change_up_to,
   q.running_max is not null as has_limit,
+  -- A worker's own session has its own id in `worker_id`.
   (select w.name
    from {schema}.session w
    where w.id = :worker and w.worker_id = :worker and w.ended_at is null) as worker_name,

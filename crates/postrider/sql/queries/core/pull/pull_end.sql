@@ -1,5 +1,6 @@
--- Ends pulls. Deletes the sessions that have no leased jobs left, except a worker's own session. In
--- the sessions that still have some, shrinks the share of each queue to the number of those jobs.
+-- Ends pulls. Deletes the sessions that have no leased jobs left, except a worker's own session,
+-- whose `worker_id` is its own id. If a session still has leased jobs, its share of each queue
+-- shrinks to their number. The column `queue_share.places` counts the slots of a share.
 --
 -- Parameters:
 --   :sessions  uuid[]

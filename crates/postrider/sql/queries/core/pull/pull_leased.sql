@@ -24,6 +24,8 @@ join {schema}.session pull on pull.id = l.session_id and pull.version = :pull_ve
 cross join lateral (select * from {schema}.subscription s where s.id = j.subscription_id limit 1) s
 cross join lateral (select {jobs_in_row(row => j)}) m
 where j.id = any({rows_of_jobs(ids => :job_ids)})
+  -- Keeps the jobs that were asked for with the right token and session. `is true` keeps the
+  -- planner from turning this test into a join.
   and (
     (m.id, l.token, l.session_id) in (
       select r.id, r.token, r.session_id

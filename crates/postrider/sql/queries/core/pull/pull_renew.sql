@@ -1,5 +1,5 @@
--- Extends a pull's lease, within two limits. If it has enqueued jobs, it ends a grace period after
--- their timeout at the latest. If all of its jobs were asked to stop, it is not extended at all.
+-- Extends a pull's lease, within two limits. A lease with enqueued jobs ends at the latest a grace
+-- period after their shortest timeout. A lease whose jobs were all asked to stop is not extended.
 --
 -- Parameters:
 --   :session       uuid

@@ -1,5 +1,5 @@
 -- Renews a worker's session, and the sessions of its pulls that have leased jobs. Skips a pull that
--- is being settled, so that the two statements cannot deadlock.
+-- is being settled, so that this statement cannot deadlock with the settle.
 --
 -- Parameters:
 --   :worker    uuid

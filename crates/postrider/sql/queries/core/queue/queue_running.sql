@@ -3,7 +3,9 @@
 --
 -- Parameters:
 --   :count_max  bigint  the most leased job ids to look up
-with {lease_running(ids_max => :count_max)},
+with
+-- Gives the CTEs `leased`, the job ids in the leases, and `running`, the rows of those jobs.
+{lease_running(ids_max => :count_max)},
 
 counted as (
   select r.subscription_id, sum(r.jobs) as jobs

@@ -167,9 +167,10 @@ service as materialized (
        + floor(extract(epoch from {now}) / 30)::bigint)
       % count(*) over (partition by v.queue, v.has_work) as turn
   from (
-    -- A service without registrations in this queue is assumed to have work: its subscriptions have
-    -- moved to another queue, or its release does not register sinks. So is a queue's only service,
-    -- which spares a search through the index entries that an old snapshot keeps.
+    -- Two kinds of service are assumed to have work. One has no registrations in this queue,
+    -- because its subscriptions have moved to another queue or its release does not register sinks.
+    -- The other is a queue's only service, which spares a search through the index entries that an
+    -- old snapshot keeps.
     select d.queue, d.handles,
       d.handles = '{}'
         or count(*) over (partition by d.queue) = 1
@@ -190,8 +191,9 @@ ranked as materialized (
   join service s on s.queue = v.queue and s.handles = v.handles
 ),
 
--- The caller's `share`, and the `slots` that it gets now. A pull gets what the other pulls have
--- left of their common share, up to the number that it wants.
+-- The caller's `share`, and the `slots` that it gets now. `fair` is its equal part, plus one slot
+-- if it ranks within the remainder. A pull gets what the other pulls have left of their common
+-- share, up to the number that it wants.
 judged as materialized (
   select c.name, c.is_pull, c.taken, c.running_max,
     case

@@ -20,7 +20,8 @@ ran as materialized (
   where s.version <> 'pull' and s.started_at < least(s.ended_at, s.expires_at)
 )
 
--- The downtime is the time since the moment, less the parts of those periods that lie within it.
+-- The downtime, `rest_us`, is the time since the moment, less the parts of those periods that lie
+-- within that time. `*` intersects two multiranges.
 select w.since,
   greatest(
     0,

@@ -10,6 +10,7 @@
 -- Indexes: those of the part `due_work`; session_live; lease_of_session; job_pkey. Always one row.
 with {watermark_checkpoint},
 
+-- Gives the CTEs `due_work`, and `active`: this engine's subscriptions that are not paused.
 {due_work(
   sinks => :sinks,
   is_left_to_others => exists (
@@ -26,7 +27,8 @@ moment as materialized (
   select clock_timestamp() + :clock_shift * interval '1 microsecond' as at
 ),
 
--- The sessions that run jobs which concern this engine.
+-- The sessions that run jobs which concern this engine: its own session, ended ones, and those with
+-- a job of one of its subscriptions.
 busy as materialized (
   select s.id, s.expires_at, s.ended_at
   from {schema}.lease l
@@ -59,7 +61,8 @@ work(at, is_paced) as materialized (
 
   union all
 
-  -- Only an engine that stays for a whole lease can end a dead session.
+  -- A session that has expired but not ended keeps the single run going, because only an engine
+  -- that stays for a whole lease can end it. See `session_expire`.
   select s.expires_at, false
   from {schema}.session s
   where s.ended_at is null and s.expires_at <= now()

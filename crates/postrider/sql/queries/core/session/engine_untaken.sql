@@ -8,6 +8,8 @@
 -- Indexes: those of the part `due_work`; subscription_pkey.
 with {watermark_checkpoint},
 
+-- Gives the CTEs `due_work` and `next_job`. `relays` is negated, so that `due_work` lists a relay's
+-- work only if this engine runs no relay.
 {due_work(
   sinks => :sinks,
   is_registered => s.sink = 'handler' and (s.name = any(:names) or s.former_names && :names),

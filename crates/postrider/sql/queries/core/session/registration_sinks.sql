@@ -18,6 +18,7 @@ with closed as (
     -- A registration with globs belongs to the app that declares the subscription.
     and r.globs = '{}'
     and s.id = r.subscription_id
+    -- The sink's real name: a custom sink has 'webhook' in `sink`, and its name in `custom_sink`.
     and coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) not in (
       'handler', 'webhook', 'pull')
 )

@@ -2,7 +2,9 @@
 --
 -- An ended session without leases is kept for two weeks. Two kinds are far more numerous, and are
 -- kept for only an hour: the sessions of pulls, and most of those in a database of a fleet.
-with {surplus_fleet_sessions},
+with
+-- Gives the CTE `surplus_sessions`: the ended sessions that a fleet does not need.
+{surplus_fleet_sessions},
 
 -- Deletes registrations as soon as `alert_stalled` no longer reads them.
 unregistered as (

@@ -1,6 +1,6 @@
 -- Renews a session. Returns the time, the server's start time, and the running jobs that were asked
--- to stop. That list is capped so the response is sent only after the commit; the next renewal
--- returns the rest.
+-- to stop. That list is capped, because a backend sends a large response before the commit. The
+-- next renewal returns the rest.
 --
 -- Parameters:
 --   :session   uuid

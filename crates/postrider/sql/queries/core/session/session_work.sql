@@ -8,7 +8,9 @@
 --   :jobs_max   integer  the length of each list of jobs
 --
 -- Indexes: session_pkey, a_session_registers_once. One row per session.
-with {lease_running(ids_max => :count_max)},
+with
+-- Gives the CTEs `leased`, the job ids in the leases, and `running`, the rows of those jobs.
+{lease_running(ids_max => :count_max)},
 
 asked as materialized (
   select o.* from {schema}.session o where o.id = any(:sessions)
@@ -28,7 +30,8 @@ served as (
   join {schema}.subscription s on s.sink = 'webhook' and s.custom_sink is null
   where r.session_id = any(:sessions)
   union
-  -- An engine lists the kinds of sinks that it has.
+  -- An engine lists the kinds of sinks that it has. The `coalesce` yields a sink's real name: a
+  -- custom sink has 'webhook' in `sink`, and its name in `custom_sink`.
   select o.id, s.id
   from asked o
   cross join unnest(o.sinks) k(sink)
@@ -36,7 +39,7 @@ served as (
     on coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) = k.sink
   where (s.id = any(o.unopened_sinks)) is not true
   union
-  -- A pull without a worker has the subscription's name in that of its session.
+  -- The session of a pull without a worker is named after its subscription.
   select o.id, s.id
   from asked o
   join {schema}.subscription s on 'pull ' || s.name = o.name

@@ -1,4 +1,5 @@
--- Bids for a stream, or renews the rank of its owner. `streams.sql` has the rules.
+-- Bids for a stream, or renews the rank of its owner. `functions/core/order/streams.sql` has the
+-- rules.
 --
 -- Parameters:
 --   :session       uuid
@@ -10,6 +11,7 @@
 select (t.session_id = :session and t.rank is not null) is true as is_owner,
   {is_clear(stream => t)} as is_clear,
   t.rank as owner_rank,
-  -- A token is its time in milliseconds, followed by 12 bits. This is the token of a second ago.
+  -- A lease's token is the time of its creation in milliseconds, times 4096, plus a smaller number.
+  -- This is the lowest token of a second ago.
   (date_part('epoch', clock_timestamp()) * 1000 - 1000)::bigint * 4096 as last_token
 from {schema}.bid_for_stream(:session, :subscription, :rank) t

@@ -1,4 +1,5 @@
--- Finds the subscriptions, job kinds and types whose names contain a text, shortest first.
+-- Finds the subscriptions, job kinds and types whose names contain a text, shortest first. `object`
+-- is 'events' for a subscription, 'enqueue' for a job kind, and 'type' for a type.
 --
 -- Parameters:
 --   :text      text    the text, in upper or lower case

@@ -7,8 +7,12 @@
 --   :count_max      bigint     the most jobs to count for each
 --
 -- Index: job_next, four ranges per subscription. One row per subscription.
-with {lease_running(ids_max => :leased_max)},
+with
+-- Gives the CTEs `leased`, the job ids in the leases, and `running`, the rows of those jobs.
+{lease_running(ids_max => :leased_max)},
 
+-- Gives the CTE `by_index`, which says whether a count from the index `is_exact`, or at least a
+-- lower bound (`is_bound`). A lower bound is enough if it is over `:count_max`.
 {job_countable(leased => leased, ids_max => :leased_max)}
 
 -- Counts from the index alone where `by_index` allows it, and otherwise from the rows.

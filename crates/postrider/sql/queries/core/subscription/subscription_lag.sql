@@ -8,8 +8,12 @@
 --
 -- Index: job_next, with at most `count_max` + 1 waiting jobs and four probes per subscription. One
 -- row per subscription.
-with {lease_running(ids_max => :leased_max)},
+with
+-- Gives the CTEs `leased`, the job ids in the leases, and `running`, the rows of those jobs.
+{lease_running(ids_max => :leased_max)},
 
+-- Gives the CTE `by_index`, which says whether a count from the index `is_exact`, or at least a
+-- lower bound (`is_bound`). A lower bound is enough if it is over `:count_max`.
 {job_countable(leased => leased, ids_max => :leased_max)},
 
 -- The rows of `job` per subscription, according to the server's statistics.

@@ -11,6 +11,8 @@ with backfill as (
 )
 
 update {schema}.subscription s
+-- `backfill` has a row if a backfill is unfinished. The subscription is paused if so, or if
+-- `:pause` is true.
 set paused_at = case
   when (select count(*) > 0 or :pause from backfill) then coalesce(s.paused_at, clock_timestamp())
 end

@@ -1,4 +1,5 @@
--- Pauses the periodic jobs that a strict app has dropped, once no process declares them.
+-- Pauses the periodic jobs that an app has dropped, once no process declares them. That applies
+-- only if the app has asked for it, as a strict one does by default, or has turned the job off.
 --
 -- The tables are small. Always one row.
 select {schema}.pause_dropped() as names

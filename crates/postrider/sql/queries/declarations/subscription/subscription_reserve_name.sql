@@ -1,5 +1,6 @@
--- Gives a subscription a former name that it never had in this database, unless another has that.
--- Its own name comes first, so that its idempotency keys stay. The caller holds the routing lock.
+-- Gives a subscription a former name that it never had in this database, unless some subscription
+-- has or had that name. Idempotency keys are made from the first of `former_names`, so a new list
+-- starts with the current name. The caller holds the routing lock.
 --
 -- Parameters:
 --   :name    text  current or former

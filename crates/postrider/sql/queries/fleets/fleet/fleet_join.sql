@@ -51,7 +51,8 @@ periodic as (
   select name, kind, cron, time_zone, arguments, priority, catch_up, catch_up_max, version, now(),
     case when next_due_at < now() then now() else next_due_at end
   from jsonb_populate_recordset(null::{schema}.periodic, :declarations -> 'periodic') m
-  -- Leaves out those that their app has dropped, and those of a kind with another name here.
+  -- Leaves out the periodic jobs that their app has dropped, and those whose kind has another name
+  -- here. A kind that this statement adds shows only in `subscriptions`, and not yet in its table.
   where not :declarations -> 'dropped' ? m.name
     and (
       m.kind in (select s.name from subscriptions s)
@@ -78,7 +79,8 @@ retention as (
   where excluded.retention > own.retention
 ),
 
--- The default of each setting. A column's default is a literal, which may have a cast.
+-- The default of each setting, as one JSON object. The catalog prints a default as a literal that
+-- may have a cast, such as `'7 days'::interval`, so the cast and the quotes are cut off.
 defaults as (
   select to_jsonb(
     jsonb_populate_record(

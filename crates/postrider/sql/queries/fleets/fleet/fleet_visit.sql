@@ -20,6 +20,8 @@
 --   alerts        the number of active alerts
 with {watermark_checkpoint},
 
+-- Gives the CTEs `due_work`, `active` (the subscriptions that are not paused) and `next_job` (when
+-- each of them next has a job to start).
 {due_work(
   sinks => :sinks,
   is_registered => exists (
@@ -47,8 +49,8 @@ renewed as (
     and owner.expires_at < now() + :lifetime_us * interval '1 microsecond' * 0.8
 ),
 
--- Ends the expired leases of services that have died. Their sessions have no leased jobs, so ending
--- them needs no engine.
+-- Ends the expired leases of services that have died, unless the caller's own has expired too.
+-- Their sessions have no leased jobs, so ending them needs no engine.
 abandoned as (
   update {schema}.session s
   set ended_at = now(), end_reason = 'lost'
@@ -72,8 +74,9 @@ owed as materialized (
   ) o
 ),
 
--- When the first session will be late, or now if an ended session still has leased jobs. A pull is
--- late only when it expires. The sessions of a fleet's leases need no rescue.
+-- When the first session will be late, or now if an ended session still has leased jobs. A session
+-- is late from `:late_us` before it expires, but that of a pull only when it expires. The sessions
+-- of a fleet's leases need no rescue.
 rescue as materialized (
   select least(
     (

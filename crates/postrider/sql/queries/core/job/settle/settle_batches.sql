@@ -20,6 +20,7 @@ with
 whole as materialized (
   select j.id
   from (
+    -- The subqueries hide the length of the arrays, or each short array would be planned anew.
     select unnest((select :ids)) as id,
       unnest((select :tokens)) as token,
       unnest((select :sizes)) as size) w

@@ -51,7 +51,7 @@ locked as materialized (
   for no key update of j
 ),
 
--- The outcomes without their reports, which can be large, because `returned` reads this once for
+-- The outcomes without their reports. Those can be large, and `returned` scans this CTE once for
 -- each job.
 decided as materialized (
   select k.id, k.delay, k.outcome, k.reason, k.error, k.report is not null as has_report
@@ -67,23 +67,23 @@ returned as (
     started_at = null,
     (start_by, due_at, attempt, crashes, unreached_since, ended_because, last_error) = (
       select
-        -- start_by: the deadline to start remains if the job has not reached its handler. Neither
-        -- has a debounced job that waits for its predecessor.
+        -- start_by: the deadline to start remains only if the job has not reached its handler. That
+        -- includes a debounced job that waits for its predecessor, `behind_job_id`.
         case when k.outcome = 'unstarted' or j.behind_job_id is not null then j.start_by end,
 
         -- due_at: the unstarted rest of a batch keeps its due time, and so its position among the
-        -- due jobs.
+        -- due jobs. The setting is 'whole' after a call of `keep_batches_whole`.
         case
           when k.outcome = 'unstarted' and current_setting('postrider.batches', true) = 'whole'
             then j.due_at
           else now() + (:clock_shift + k.delay) * interval '1 microsecond'
         end,
 
-        -- attempt: the claim has counted it, so every other outcome gives it back.
+        -- attempt: the claim has counted it, and every outcome but 'retry' gives it back.
         case when k.outcome = 'retry' then j.attempt else j.attempt - 1 end,
 
-        -- crashes: an attempt that died with its worker adds one. One that its handler has ended
-        -- clears them.
+        -- crashes: an attempt that died with its worker adds one. A failure or snooze from the
+        -- handler clears the count. Any other outcome leaves it as it is.
         case
           when k.reason = 'crashed' then least(coalesce(j.crashes, 0) + 1, 100)
           when k.outcome not in ('retry', 'snoozed') then j.crashes
