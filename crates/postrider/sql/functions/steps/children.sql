@@ -12,7 +12,7 @@
 -- results again. That way, every run of the parent gets the same results.
 
 -- Returns whether the child `m` has completed. Usually its copied output shows that. If the output
--- was erased, the child has completed if it has left `job` without a sign of failure.
+-- was erased, the child has completed if it has left `job` without an `ended_as` or a real error.
 create or replace function {schema}.has_child_completed(m {schema}.group_member) returns boolean
   language sql stable as $$
   select m.output is not null
@@ -77,9 +77,10 @@ begin
 end
 $$;
 
--- Enqueues `jobs` as children of the step `name`. Many children come in several parts, and
--- `first_place` is the index of this part's first child. The part with index 0 stores the step, and
--- its transaction must add all the other parts too.
+-- Enqueues `jobs` as children of the step `name`. Many children come in several calls, and
+-- `first_place` is the index of this call's first child. The call with index 0 stores the step, and
+-- its transaction must make all the other calls too. `digests` has a hash of each child, by which
+-- later runs recognize them.
 --
 -- Returns false, and changes nothing, if an earlier run has started the children.
 create or replace function {schema}.start_children(
@@ -99,6 +100,7 @@ begin
     from {schema}.job_step s
     where s.job_id = start_children.job_id and s.name = start_children.name and s.kind = 'children';
 
+  -- If the step exists, either an earlier run has stored it, or the first call of this transaction.
   if found and first_place = 0 then
     return false;
   elsif found then
@@ -127,7 +129,7 @@ begin
     from {schema}.enqueue_many({schema}.as_children(jobs, job_tenant)) e
     order by e.batch_place);
 
-  -- Marks the children as awaited. Those that have a `place` are in an ordered lane.
+  -- Marks the children as awaited. Those that have a `job.place` are in an ordered lane.
   with marked as (
     update {schema}.job j
     set is_awaited = true
@@ -140,6 +142,7 @@ begin
     perform {schema}.check_child_lanes(job_id, ordered_lanes);
   end if;
 
+  -- Here `place` is the child's index among its siblings. Only children have one in `group_member`.
   insert into {schema}.group_member (group_id, job_id, was_found, place)
     select children_group_id, child.id, false, first_place + child.number - 1
     from unnest((select child_ids)) with ordinality child(id, number);
@@ -188,8 +191,9 @@ $$;
 -- Continues the wait for children that an earlier run started. Returns a `result` or a `delay`, as
 -- `continue_wait` does.
 --
--- If the parent was retried since, it takes two calls. The first returns only `group_to_retry`. The
--- engine retries the failed children of that group, and then calls again with `has_retried`.
+-- If the parent was retried since, the engine must call this function twice. The first call returns
+-- only `group_to_retry`. The engine retries the failed children of that group, and then calls again
+-- with `has_retried`.
 create or replace function {schema}.continue_children(
   job_id bigint, token bigint, name text, has_retried boolean, shift interval,
   out result jsonb, out delay interval, out group_to_retry bigint)
@@ -307,7 +311,8 @@ begin
 
   children_group_id := ({schema}.children_of(step)).id;
 
-  -- A child whose row was erased yields a row of nulls.
+  -- `asked.place` is a child's index in this run, and `stored.place` the index under which it was
+  -- started. A child whose row was erased yields a row of nulls.
   for child in
     select m.*
     from generate_series(

@@ -66,7 +66,8 @@ begin
   end if;
 
   -- Most requests are for unfinished jobs without news. This query drops those with one or two
-  -- probes each. It keeps a request if its job is not in `job`, or has new log entries.
+  -- probes each. It keeps a request if `job` has no such enqueued job, or if the log has new
+  -- entries.
   for request in
     select r.*
     from rows from (

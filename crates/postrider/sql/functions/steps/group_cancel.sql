@@ -4,11 +4,12 @@
 -- A group's `cancel_from` is the lowest id of a member that may still have to be cancelled. It is
 -- null once there is none.
 
--- Cancels some members of the group `g`, from its `cancel_from` on, and advances that. The caller
--- has locked the group.
+-- Cancels some members of the group `g`, from its `cancel_from` on, and advances `cancel_from`. The
+-- caller has locked the group.
 --
 -- A cancelled member cancels its own children through a trigger, which calls this function again.
--- The limit therefore applies to the whole transaction, which counts in `postrider.cancelled`.
+-- `members_max` therefore applies to the whole transaction, which keeps its count in the setting
+-- `postrider.cancelled`.
 create or replace function {schema}.cancel_members(g {schema}.job_group) returns void
   language plpgsql as $$
 declare
@@ -26,7 +27,8 @@ begin
     from {schema}.group_member m
     where m.group_id = g.id
       and m.job_id >= g.cancel_from
-      -- A unique job that existed before it joined stays, because others have asked for it too.
+      -- A unique job that existed before it joined is not cancelled, because others have asked for
+      -- it too.
       and not m.was_found
       and (select j.cancel_requested_at is null from {schema}.job j where j.id = m.job_id)
     order by m.job_id

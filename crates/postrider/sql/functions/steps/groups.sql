@@ -39,8 +39,9 @@ begin
 end
 $$;
 
--- Detects that a group was closed with the wrong tenant. If `closed` is empty, this looks for an
--- open group of the same name that has jobs, and returns its tenant. Otherwise it returns null.
+-- Detects that a group was closed with the wrong tenant. If the group `closed` has no members, this
+-- looks for an open group of the same name that has some, and returns the tenant of that group.
+-- Otherwise it returns null.
 --
 -- Different tenants may use the same name on purpose. So the other group counts only if just one of
 -- the two has a tenant, or if their tenants differ only in case and surrounding blanks.
@@ -51,6 +52,7 @@ begin
     return null;
   end if;
 
+  -- `g.name <> ''` only repeats the predicate of the index job_group_of_name.
   return (
     select namesake.tenant
     from (
@@ -211,9 +213,9 @@ $$;
 create or replace function {schema}.try_finish_group(g {schema}.job_group) returns void
   language plpgsql as $$
 declare
-  -- An unfinished member, or 0. The newest members tend to end last, so 100 of them are tried
-  -- first. The search then goes down from the member that was awaited before, and so reads each of
-  -- the others only once.
+  -- An unfinished member, or 0 if there is none. The newest members tend to end last, so the 100
+  -- newest are tried first. The search then goes down from the member that was awaited before, so
+  -- that all searches together read each older member only once.
   awaited bigint := coalesce((
     select candidate.job_id
     from (
@@ -267,6 +269,7 @@ begin
     insert into {schema}.wait_call (subject_hash)
       values ({schema}.subject_hash(g.tenant, g.type, g.name));
   else
+    -- The group's name is the subject and the key. The event has no body, content type or headers.
     perform {schema}.record_own(g.type, g.name, g.name, g.tenant, totals, null, null, null);
   end if;
 end
@@ -275,8 +278,8 @@ $$;
 -- Replaces the wake-ups that name an ended job by wake-ups for that job's groups. It reads the next
 -- 1,000 wake-ups above the id `after`, and returns the ids of those that it has deleted.
 --
--- The trigger cannot name the groups itself, because it does not see a group that the job is just
--- joining.
+-- The trigger `call_group` cannot name the groups itself, because it does not see a group that the
+-- job is just joining.
 create or replace function {schema}.wake_groups_of_jobs(after bigint) returns bigint[]
   language plpgsql as $$
 declare
@@ -296,6 +299,7 @@ begin
     cross join lateral (
       select m.group_id
       from {schema}.group_member m
+      -- `job_id > 0` is the predicate of the index group_member_of_job.
       where m.job_id = e.job_id and m.job_id > 0
       offset 0) m
   )
@@ -360,7 +364,8 @@ begin
       where p.id = any(job_ids) and p.state = 'pending' and p.is_awaited is null
       for no key update skip locked));
 
-  -- A wake-up stays until its group's member is marked, whose end will insert the next one.
+  -- A wake-up is deleted if its group needs none, or once the awaited member is marked. The end of
+  -- that member will insert the next wake-up.
   with answered as (
     delete from {schema}.group_call d
     where d.id = any(array(

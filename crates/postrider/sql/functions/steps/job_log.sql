@@ -30,9 +30,9 @@ $$;
 create or replace function {schema}.logging_job(job_id bigint, token bigint,
   out tenant text, out attempt integer) language plpgsql as $$
 begin
-  -- The job is running under this lease. If it is in a batch, it gets a row of its own, which the
-  -- second try finds. It is not locked here, because the handler's own transaction may hold its
-  -- lock.
+  -- Looks for the job among those that run under this lease. If the job is in a batch,
+  -- `split_whole` gives it a row of its own, which the second try finds. The job is not locked
+  -- here, because the handler's own transaction may hold that lock.
   for try in 1..2 loop
     select j.tenant, j.attempt
       into tenant, attempt
@@ -89,7 +89,8 @@ begin
     return false;
   end if;
 
-  -- Locks the row without a name, also if the condition of the update is false.
+  -- Locks the row without a name. `on conflict` does so even if the condition of its update is
+  -- false.
   insert into {schema}.job_step as s
       (job_id, name, tenant, started_at, finished_at, check_at, has_log)
     values (append_log.job_id, '', job.tenant, now(), now(), {schema}.next_step_check(now()), true)
@@ -121,10 +122,12 @@ begin
     -- A gap right after another one only raises that one's count, up to the largest integer.
     if data is null and latest.dropped > 0 then
       latest.dropped := least(latest.dropped + greatest(given.dropped, 1)::bigint, 2147483647);
+      -- Replaces the last new entry. If there is none, the gap is a stored one, and comes first.
       entries[greatest(cardinality(entries), 1)] := latest;
       continue;
     end if;
 
+    -- The fields are in the order of the columns of `log_entry`.
     latest := row(
       job_id,
       at,

@@ -71,9 +71,9 @@ $$;
 
 -- Returns when a wait of a job has ended, so that the engine can tell which branch came first.
 --
--- An open condition has just been found true by its handler, so this estimates when it became true:
--- at the first event since its last check. Without such an event, the change counts as just before
--- the earliest deadline of the job's open sleeps and waits for events.
+-- If the wait is still open, it is a condition that its handler has just found true. It then counts
+-- as ended at the first event since its last check. Without such an event, it counts as ended just
+-- before the earliest deadline of the job's open sleeps and waits for events.
 create or replace function {schema}.wait_ended_at(job_id bigint, name text) returns timestamptz
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -128,8 +128,8 @@ begin
   )
   select count(e.event_seq) > 0 into has_freed_event from ended e;
 
-  -- Such an event is free again for the job's next wait. The stored search positions may lie beyond
-  -- it, so they are cleared.
+  -- The event of a deleted wait is free again for the job's next wait. The search positions of the
+  -- job's other waits may lie beyond that event, so they are cleared.
   if has_freed_event then
     update {schema}.job_step s
       set listed_up_to = null
@@ -145,6 +145,7 @@ begin
     returning s.*
   loop
     perform {schema}.cancel_children(step);
+    -- A wait for children finishes without an event.
     perform {schema}.finish_wait(step, null) where step.finished_at is null;
   end loop;
 end
@@ -159,6 +160,7 @@ create or replace function {schema}.end_race(
 begin
   perform {schema}.lock_leased_job(job_id, token);
   perform {schema}.end_waits(job_id, losers);
+  -- The null is `output_text`.
   perform {schema}.store_step(job_id, token, name, output, duration, null);
 
   -- `is_race` tells a race from an ordinary step whose result happens to have a `winner`.

@@ -6,7 +6,7 @@
 -- removes the ids of the rows that it has deleted from the set. The id of a row that commits late
 -- is still in the set, so no full scan is ever needed.
 --
--- A changed set is stored as a new row. An update would make each reader pass the old
+-- A changed set is stored as a new row. After updates, each reader would have to pass over the old
 -- row versions.
 
 -- Returns the unhandled set of a queue.
@@ -83,8 +83,9 @@ $$;
 -- Returns the set `unhandled` without its ranges that have no row, which rollbacks leave behind.
 --
 -- An insert locks the table before it draws an id. So while no other transaction holds that lock,
--- no row can appear below a handled id. If one does hold it, or if the caller's snapshot may be
--- older than that check, the set is returned unchanged.
+-- no row can appear below a handled id. The set is returned unchanged if another transaction holds
+-- the lock. It is also unchanged above READ COMMITTED, where the caller's snapshot may be older
+-- than the check of the locks.
 create or replace function {schema}.without_gaps(queue text, unhandled int8multirange)
   returns int8multirange language plpgsql as $$
 declare
@@ -103,7 +104,8 @@ begin
     return unhandled;
   end if;
 
-  -- Keeps the last range, which has the future ids, and each range that has a row.
+  -- Keeps the last range, which has the future ids, and each range that has a row. `$1` is the set,
+  -- and `%s` is the queue's table.
   execute format('select range_agg(r) from unnest($1) r where upper_inf(r)
       or (select true from %s q where q.id >= lower(r) and q.id < upper(r) order by q.id limit 1)',
       queue_table)

@@ -30,7 +30,8 @@ begin
       return false;
     end if;
 
-    -- The child's group is being cancelled, and the child's turn is still to come.
+    -- The child's group is being cancelled, and that has not reached the child yet.
+    -- `group_cancel.sql` explains `cancel_from`.
     exit when link.cancel_from <= child_id;
 
     -- A parent's cancellation reaches only the attached children for which it still waits.

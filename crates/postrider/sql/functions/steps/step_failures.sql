@@ -4,7 +4,8 @@
 -- unfinished while it has attempts left, and `since` is then the time of its next attempt.
 --
 -- A job that makes progress gets its attempts back, but only after the run. An update of its row
--- during the run would wait for the handler's transactions, and fail those under REPEATABLE READ.
+-- during the run would wait for the handler's transactions, and make them fail under REPEATABLE
+-- READ.
 
 -- Counts a failure of a step with attempts of its own. Returns how many `attempts` have failed, and
 -- `is_final` if this was the last, which finishes the step with its error.
@@ -23,7 +24,7 @@ declare
   size integer := octet_length(failure::text);
   totals record := {schema}.admit_step(job_id, name, size);
 begin
-  -- Every unfinished step needs a `due_at`, so a failure has its start there.
+  -- Every unfinished step needs a `due_at`. A failure has no deadline, and stores its start there.
   insert into {schema}.job_step as s (
       job_id, name, tenant, kind,
       started_at, due_at, finished_at,
@@ -68,8 +69,8 @@ $$;
 
 -- Returns whether a step or a wait has become due between a job's last run and the time `at`.
 --
--- If one has, that is why the job runs, and its other failed steps stay in their backoff. If none
--- has, an operator has made the job due, and means to end that backoff.
+-- If one has, the job runs for that step or wait, and its other failed steps stay in their backoff.
+-- If none has, an operator has made the job due in order to end that backoff.
 create or replace function {schema}.has_due_step(job_id bigint, at timestamptz) returns boolean
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -87,7 +88,8 @@ begin
     where s.job_id = has_due_step.job_id
       and s.name <> ''
       and case
-        -- The engine that wakes a job finishes its wait, or clears the hash of its condition.
+        -- The first two cases find a wait for which an engine has woken the job. That engine has
+        -- finished the wait, or for a condition has cleared its hash.
         when s.finished_at is not null then s.finished_at > last_run.finished_at
         when s.kind = 'condition' and s.subject_hash is null then true
         when s.kind = 'failure' then s.since between last_run.started_at and at
@@ -129,7 +131,8 @@ create or replace function {schema}.end_run(
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  -- `attempts_before` counts the attempts that were forgiven earlier.
+  -- Forgives the attempts before this one, and for 'all' this one too. `attempts_before` counts
+  -- those that were forgiven earlier, which are subtracted.
   select case
       when forgives in ('all', 'earlier')
         or (forgives = 'if_progress' and {made_progress(job => j)})

@@ -4,7 +4,7 @@
 --   first_version    the workflow version that first asked for a step
 --   highest_version  the highest workflow version that has continued the job; no lower one may
 --   outline          the steps that a correct run may leave out or repeat; only engines read it
---   differences      those from earlier runs that were warned of, or that an operator has allowed
+--   differences      the differences between runs that were warned of, or that an operator allowed
 --   hold             the difference for which the job is held
 --   since            when a held job last got a new chance; its checks back off from that time
 --
@@ -16,7 +16,8 @@
 create or replace function {schema}.versions_of_job(job_id bigint) returns integer[]
   language plpgsql stable set enable_seqscan = off set jit = off as $$
 begin
-  -- The record's empty name sorts before that of any step.
+  -- Reads the record if there is one, because its empty name sorts first. Otherwise reads any step,
+  -- whose workflow versions are null.
   return (
     select array[coalesce(s.first_version, 1), coalesce(s.highest_version, 1)]
     from {schema}.job_step s
@@ -50,8 +51,8 @@ create or replace function {schema}.outline_of_older_steps(job_id bigint) return
 $$;
 
 -- Returns a job's steps and its record, and creates the record if the job has none. `version` is
--- the handler's workflow version. A rehearsal passes null, and then nothing is written and no lease
--- is checked.
+-- the handler's workflow version. It is null in a *rehearsal*, which tries new code on a job
+-- without doing its work. Nothing is then written, and no lease is checked.
 create or replace function {schema}.load_steps(job_id bigint, token bigint, version integer)
   returns setof {schema}.job_step language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -86,7 +87,7 @@ begin
     return;
   end if;
 
-  -- The commit need not wait for the disk, because that of the first step flushes it too.
+  -- The commit need not wait for the disk, because the commit of the first step flushes it too.
   perform set_config('synchronous_commit', 'off', true);
 
   -- A job that has steps but no record was begun by release 0.2.0.
@@ -148,6 +149,7 @@ begin
   update {schema}.job_step s
     set highest_version = greatest(s.highest_version, version),
       outline = keep_record.outline,
+      -- Appends the warnings. Either array may be null.
       differences = coalesce(s.differences || warnings, warnings, s.differences),
       hold = null,
       since = null
@@ -185,7 +187,7 @@ begin
     return least(greatest(held_for / 4, '0.5 seconds'), '10 seconds');
   end if;
 
-  -- Otherwise it doubles with each check.
+  -- Otherwise the delay is as long as the hold has lasted, so it doubles with each check.
   return least(greatest(held_for, '10 seconds'), '6 hours');
 end
 $$;
@@ -194,7 +196,8 @@ $$;
 -- `after`. `subscriptions` narrows the choice unless it is null. With `allows`, the jobs'
 -- differences are accepted. Without it, the jobs stay held and are only checked again.
 --
--- Returns the number of `jobs`, and the `last` id that it has read, which is null at the end.
+-- Returns how many `jobs` it has chosen. `last` is the `after` for the next call, or null if no
+-- held jobs are left to read.
 create or replace function {schema}.release_held_jobs(
   ids bigint[], subscriptions integer[], allows boolean, after bigint, shift interval,
   out jobs bigint, out last bigint)

@@ -12,9 +12,11 @@
 -- record (`step_record.sql`).
 --
 -- In the functions of this folder, `token` is the job's lease token, `shift` is the offset of
--- Postrider's clock, which tests move, and `w` is a row of `job_step`, usually a wait. A search of
--- one job's steps often wraps its other conditions in `(...) is true`. That hides them from the
--- planner, which might otherwise choose the wrong one of the table's partial indexes.
+-- Postrider's clock, which tests move, and `w` is a row of `job_step`, usually a wait. The last
+-- argument of the core's checks, such as `check_text`, is a position in a batch, and is null here.
+--
+-- A search of one job's steps often wraps its other conditions in `(...) is true`. That hides them
+-- from the planner, which might otherwise choose the wrong one of the table's partial indexes.
 
 -- Checks a new step whose result has this many `bytes`. Rejects an invalid name, and a step that
 -- takes its job over the limit on steps or on the size of all results.
@@ -26,8 +28,8 @@ create or replace function {schema}.admit_step(job_id bigint, name text, bytes i
   out ordinal integer, out bytes_before bigint) language plpgsql as $$
 declare
   steps_max constant integer := 1000;
-  -- The limit for one result. A wait's copy of an incoming webhook may be larger, and counts as
-  -- this.
+  -- The limit for one result. A wait's copy of an incoming webhook may be larger, but adds only
+  -- this much to the total.
   result_bytes_max bigint := (select t.data_bytes_max from {schema}.setting t);
   total_bytes_max bigint := 16 * result_bytes_max;
   latest_ordinal integer;
@@ -56,8 +58,9 @@ begin
     return;
   end if;
 
-  -- Parallel steps can also miss each other. So all steps are counted for the first one, at every
-  -- hundredth, and before one is rejected.
+  -- Those totals may be too low, because parallel steps can miss each other. So all steps are
+  -- counted anew for the job's first step, when the ordinal enters a new hundred, and before a step
+  -- is rejected.
   select count(*) + 1, coalesce(sum(least(s.bytes, result_bytes_max)), 0)
     into ordinal, bytes_before
     from {schema}.job_step s
@@ -92,8 +95,8 @@ begin
     perform {schema}.check_json('output', output, null);
   end if;
 
-  -- An escape takes up to six bytes for one, so only blanks can make the text much longer than six
-  -- times the value. Such a text is checked against the limit itself.
+  -- A JSON escape takes up to six bytes for one, so only blanks can make `output_text` much longer
+  -- than six times the size of `output`. Such a text gets a size check of its own.
   size := coalesce(octet_length(output::text), 0);
   if octet_length(output_text) > 6 * size + 1024 then
     perform {schema}.check_size('output', octet_length(output_text), null);
@@ -138,8 +141,8 @@ begin
 end
 $$;
 
--- Converts JSON text to jsonb. That cannot store U+0000 or half a surrogate pair, so their escapes
--- become U+FFFD.
+-- Converts JSON text to jsonb. The escapes of U+0000 and of half a surrogate pair, which jsonb
+-- cannot store, become U+FFFD.
 create or replace function {schema}.lossy_jsonb(json_text text) returns jsonb
   language plpgsql immutable as $$
 declare
@@ -173,6 +176,7 @@ create or replace function {schema}.save_step(
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
+  -- The null is `output_text`.
   perform {schema}.store_step(job_id, token, name, output, duration, null);
 end
 $$;
@@ -215,8 +219,8 @@ begin
       return;
     end if;
 
-    -- The same for a condition that is now true, which got its row when its wait began. `is true`
-    -- keeps the planner from reading the index on the ordinal.
+    -- The fast path for a condition that is now true, which got its row when its wait began.
+    -- `is true` keeps the planner from reading the index on the ordinal.
     update {schema}.job_step s
       set finished_at = at,
         bytes = octet_length(parsed::text),

@@ -102,7 +102,7 @@ $$;
 -- subject, and nothing else seems to record their types. Reads the conditions of the jobs
 -- `job_ids`, or if that is null, those among the first 10,000 waits.
 --
--- If a watch has the right type but another subject, `template` is that subject.
+-- If a watch has the right type but another subject, `template` is the subject of that watch.
 create or replace function {schema}.unwatched_conditions(job_ids bigint[])
   returns table (job_id bigint, step text, types text, template text)
   language plpgsql stable security definer
@@ -138,6 +138,7 @@ begin
       except
       {types_of_watches}));
 
+    -- The condition is not reported if one of those types fits it, or in these cases:
     continue when exists (select from unnest(other_types) r where {schema}.hears_type(wait, r))
       -- Incoming webhooks may record its type.
       or exists (select from {schema}.named_types(wait) t where starts_with(t.type, 'incoming.'))

@@ -13,7 +13,7 @@
 -- no wait misses an event.
 
 -- Makes sure that the events of the types of the wait `w` are listed until a week after `deadline`.
--- A row gets an extra day, so that it changes at most once a day.
+-- `kept_until` is set a day later than that, so that a row changes at most once a day.
 create or replace function {schema}.await_types(w {schema}.job_step, deadline timestamptz)
   returns void language plpgsql as $$
 declare
@@ -43,8 +43,8 @@ $$;
 -- The trigger on `fanout` that notes a statement's events in `wait_feed`, if any type is awaited.
 -- `fanned` has the inserted rows.
 --
--- A fan-out may not yet see a newly awaited type. Its events have then committed before that type,
--- and `list_past_events` reads them.
+-- A fan-out may not yet see a newly awaited type. Its events have then committed before the row of
+-- `awaited_type`, so `list_past_events` reads them.
 create or replace function {schema}.feed_waits() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
@@ -85,8 +85,8 @@ $$;
 -- rows and 10,000 events in feeds. The result is an object with these keys:
 --
 --   complete_below  a seq. No unlisted event below it is missing from the result.
---   a hash          the `subject_hash` of a tenant, `*` and a subject. Its value is an object with
---                   an array for each type, which has `[occurred_at, seq]` for each event in order.
+--   a hash          the `subject_hash` of a tenant, `*` and a subject. Its value is an object from
+--                   each type to an array, with `[occurred_at, seq]` for each event in order.
 create or replace function {schema}.read_unlisted(until timestamptz, last_seq bigint, subject text)
   returns jsonb language plpgsql stable set plan_cache_mode = force_generic_plan as $$
 declare
@@ -163,6 +163,7 @@ begin
      where listed.seq > 0
      order by listed.occurred_at desc
      limit 1),
+    -- With any seq, and about any subject.
     9223372036854775807,
     null);
 end
@@ -203,8 +204,8 @@ begin
   listed as (
     insert into {schema}.listed_event
     select s.hash, s.occurred_at, s.seq from scanned s where s.hash is not null
-    -- An event that is already listed is updated. Its new row version escapes a cleanup that began
-    -- before the type was awaited.
+    -- An event that is already listed is updated. Retention may have begun to delete it before the
+    -- type was awaited, and does not see the new row version.
     on conflict (subject_hash, occurred_at, seq) do update set id = excluded.id
   )
 
@@ -256,7 +257,7 @@ create or replace function {schema}.list_fanned_events() returns boolean
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   feed {schema}.wait_feed;
-  -- Counts events. A feed costs at least 50, so 200 feeds always use it up.
+  -- The budget is in events. A feed counts as at least 50, so 200 feeds always use it up.
   budget integer := 10000;
   handled_ids bigint[];
   hashes bigint[];
@@ -268,7 +269,7 @@ begin
       from {schema}.events_at(feed.seqs, feed.first_at, feed.last_at) e
       where (
         e.type in (select t.type from {schema}.awaited_type t where t.kept_until > now())
-        -- The patterns are joined into one, because the server caches only 32.
+        -- The patterns are joined into one, because the server caches only 32 regular expressions.
         or e.type ~ (select string_agg(t.pattern, '|')
                      from {schema}.awaited_type t
                      where t.kept_until > now())) is true
@@ -284,7 +285,8 @@ begin
       delete from {schema}.wait_feed d where d.id = feed.id
     )
 
-    -- Collects every `wait_hash` that a wait for these events may have.
+    -- Collects every `wait_hash` that a wait for these events may have: without a selection, with
+    -- one, and with one that also hears events without a tenant.
     select hashes
         || array_agg(a.hash)
         || array_agg({schema}.subject_hash(a.tenant, '*', a.subject))

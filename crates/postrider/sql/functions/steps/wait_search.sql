@@ -2,14 +2,17 @@
 -- hears and that has not ended another wait of its job. `wait_selection.sql` defines *stream* and
 -- *hear*.
 --
--- A search stores its *position* in the wait's row: the time `event_occurred_at`, and the seq
--- `search_seq` or, once the wait has its event, `event_seq`. The search has passed over all earlier
--- events, among those that were listed up to the id `listed_up_to`. The wait's next search
--- continues at that position, and so does the job's next wait for the same events.
+-- A search stores its *position* in the wait's row, as a time and a seq. The time is
+-- `event_occurred_at`. The seq is `search_seq` while the wait is open, and `event_seq` once it has
+-- its event. The row's `listed_up_to` is the highest id in `listed_event` that the search has seen.
+-- Of the events up to that id, it has passed over all that lie before the position. The wait's next
+-- search continues at that position, and so does the job's next wait for the same events.
+--
+-- `unnest((select streams))` hides the array's length, or each short array would be planned anew.
 
--- Returns those `streams` of the wait `w` that have events, and the highest id in `listed_event`
--- among those events, or 0. Only one transaction lists at a time, so events that are listed later
--- have higher ids.
+-- Returns those `streams` of the wait `w` that have listed events, and as `last_id` the highest id
+-- of those events in `listed_event`, or 0. Only one transaction lists at a time, so events that are
+-- listed later have higher ids.
 create or replace function {schema}.listed_streams(
   w {schema}.job_step, out streams bigint[], out last_id bigint) language plpgsql stable as $$
 declare
@@ -95,11 +98,11 @@ begin
 end
 $$;
 
--- Keeps an event from ending any wait of a job again, provided that it has ended the wait `name`.
--- The caller has locked the job, and then deletes that wait.
+-- Keeps the event `event_id` from ending any wait of a job again, provided that it has ended the
+-- wait `name`. The caller has locked the job, and then deletes that wait.
 --
--- The job's row without a name lists the latest 1,000 such events. It has their ids, because a
--- tenant's move changes their seqs.
+-- The job's row without a name lists the latest 1,000 such events by their ids, because a tenant's
+-- move changes their seqs.
 create or replace function {schema}.pass_over_event(job_id bigint, name text, event_id uuid)
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -170,8 +173,8 @@ $$;
 -- Searches the listed events in the `streams` of the wait `w`, oldest first. It gives up once it
 -- has passed over `passed_max` events that do not count.
 --
--- Returns the `event` if it has found one, the position after the last event that it has passed
--- over, and how many it has `passed`.
+-- Returns the `event` if it has found one, and how many events it has `passed` over. `occurred_at`
+-- and `seq` are the position after the last of those, or null if there was none.
 create or replace function {schema}.search_streams(
   w {schema}.job_step, streams bigint[], passed_max integer,
   out event {schema}.event, out occurred_at timestamptz, out seq bigint, out passed integer)
@@ -239,12 +242,14 @@ begin
     unlisted := {schema}.read_unlisted(event.occurred_at, event.seq - 1, w.subject);
   end if;
 
+  -- The answer is not known if `unlisted` may lack events with a lower seq than `event`.
   if event.seq > (unlisted -> 'complete_below')::bigint then
     event := null;
     return;
   end if;
 
-  -- Each stream is an array of `[occurred_at, seq]`, for one tenant and type that the wait hears.
+  -- Here a stream is the array of `[occurred_at, seq]` that `read_unlisted` gives for one tenant
+  -- and type. The loop takes those that the wait hears.
   for stream in
     select by_type.value
     from (select w.tenant union select '') tenants(tenant)
@@ -305,8 +310,8 @@ begin
 end
 $$;
 
--- Stores the position of the open wait `w`. That only saves later work, so nothing is stored if the
--- wait's row is locked or has changed.
+-- Stores the search position of the open wait `w`. The position only saves later work, so nothing
+-- is stored if the wait's row is locked or has changed.
 create or replace function {schema}.keep_search_position(w {schema}.job_step) returns void
   language plpgsql as $$
 begin

@@ -15,8 +15,9 @@ create or replace function {schema}.subject_hash(tenant text, type text, subject
   select hashtextextended(subject, hashtextextended(type, hashtextextended(tenant, 0)))
 $$;
 
--- Returns the hash by which new events find the wait `w`. Without a selection it is that of the
--- wait's only stream. With one, it has `*` for the type, and for the tenant if that varies too.
+-- Returns the hash by which new events find the wait `w`. Without a selection it is the hash of the
+-- wait's only stream. A selection puts `*` in place of the type, and with `without_tenant` also in
+-- place of the tenant.
 create or replace function {schema}.wait_hash(w {schema}.job_step) returns bigint
   language sql immutable as $$
   select {schema}.subject_hash(
@@ -94,12 +95,13 @@ begin
     end if;
   end if;
 
-  -- No declared type fits. But that of an incoming webhook is declared only with its first event.
+  -- No declared type fits. But the type of an incoming webhook is declared only with its first
+  -- event, so it is enough that the source exists.
   if {names_incoming_source(type => wanted, source_name => source_name)} then
     return;
 
-  -- Undeclared types are allowed, unless they name a missing source. Without any source, `incoming`
-  -- may be a prefix of the application's own.
+  -- The setting allows undeclared types, but not those that name a missing source. If there is no
+  -- source at all, `incoming` may be the application's own prefix, and is allowed too.
   elsif (select s.undeclared_types from {schema}.setting s)
     and (source_name is null or not {has_incoming_sources})
   then
@@ -129,6 +131,7 @@ begin
 
   if w.selection ? 'filter' then
     begin
+      -- With a null event, `filter_verdict` returns what is wrong with the filter itself.
       problem := {schema}.filter_verdict((w.selection ->> 'filter')::jsonpath, null);
     exception when syntax_error or data_exception or feature_not_supported then
       problem := sqlerrm;

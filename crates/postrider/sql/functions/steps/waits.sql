@@ -1,13 +1,17 @@
 -- Sleeps, and waits for events, conditions and children: how they begin, and how they end.
 --
 -- A job with open waits is *suspended*: it is snoozed until the first of their deadlines. Engines
--- call `wake_waits` in a loop, and each such *round* makes the jobs due whose waits have ended
--- earlier. It checks only the waits that have a *wake-up*, which is a row of `wait_call`.
+-- call `wake_waits` in a loop. Each such *round* finds the waits that have ended before their
+-- deadline, and makes their jobs due. It checks only the waits that have a *wake-up*, which is a
+-- row of `wait_call`.
+--
+-- Waits find only the events that a round has *listed*, as `wait_listing.sql` explains.
 --
 -- No wait misses its event. A fan-out only notes its events in `wait_feed`, and a new wait only
--- inserts a wake-up. Their transactions may not see each other. But only one round runs at a time,
--- and whichever of the two it handles second, it sees the first. A wake-up is kept until its job is
--- pending, so the job's snooze cannot overwrite the earlier due time.
+-- inserts a wake-up. Their transactions may not see each other. But only one round runs at a time.
+-- A round that lists the event after the wait's wake-up was handled sees the wait, and a round that
+-- handles the wake-up after the listing sees the event. A wake-up is kept until its job is pending,
+-- so the job's snooze cannot overwrite the earlier due time.
 --
 -- No condition misses a change. Its wait commits before the handler checks the condition, so a
 -- change that the check did not see commits later. The round that lists the change's event
@@ -16,13 +20,13 @@
 -- without an open wait.
 --
 -- The functions between an event and its handler force generic plans. Each connection would
--- otherwise plan their statements six times, and again after each analysis, which takes twice as
--- long as to run them. `wake_waits` itself does not, because one subject may have most of the
--- waits.
+-- otherwise plan their statements six times, and again after each ANALYZE, and planning takes twice
+-- as long as running them. `wake_waits` itself forces none, because its best plan depends on the
+-- subject, which may have most of the waits.
 
--- The first half of `judge_wait`, with the same results. It leaves one case undecided: a wait for
--- an event that has found none by its deadline gets the `verdict` `expired`. `unlisted` is passed
--- to `search_overtaken`.
+-- The first half of `judge_wait`, whose comment below explains the parameters and results. It has
+-- one more `verdict`: `expired`, for a wait that has found no listed event by its deadline.
+-- `unlisted` is passed to `search_overtaken`.
 create or replace function {schema}.search_wait(
   inout w {schema}.job_step, at timestamptz, passed_max integer, unlisted jsonb,
   out verdict text, out event {schema}.event, out passed integer) language plpgsql stable as $$
@@ -95,11 +99,13 @@ $$;
 --   'searching'  the search has stopped after `passed_max` events that do not count
 --   'unknown'    events that could count are not listed yet
 --
--- Also returns `w` with the new position of its search, and how many events that has `passed` over.
+-- Also returns `w` with the new position of its search, and how many events the search has `passed`
+-- over.
 create or replace function {schema}.judge_wait(
   inout w {schema}.job_step, at timestamptz, passed_max integer,
   out verdict text, out event {schema}.event, out passed integer) language plpgsql stable as $$
 declare
+  -- The null for `unlisted`, here and below, lets `search_overtaken` read those events itself.
   search record := {schema}.search_wait(w, at, passed_max, null);
 begin
   w := search.w;
@@ -183,6 +189,7 @@ begin
     w.listed_up_to := ({schema}.listed_streams(w)).last_id;
     -- The time of that check, by which the doctor recognizes a lost wake-up.
     w.since := clock_timestamp();
+  -- The wait is already stored, and has not changed.
   elsif stored.name is not null and {schema}.is_same_wait(stored, w) then
     return stored;
   end if;
@@ -203,7 +210,8 @@ begin
     end if;
   end if;
 
-  -- The step has an unfinished row: an open wait, or a failure, which has no deadline to keep.
+  -- The step already has an unfinished row. An open wait keeps its deadline, and a failure has none
+  -- to keep.
   update {schema}.job_step s
     set kind = w.kind,
       type = w.type,
@@ -324,6 +332,7 @@ begin
     return;
   end if;
 
+  -- Locks the job, provided that it is pending and the wait is over.
   select j.subscription_id, j.lane_id
     into woken
     from {schema}.job j
@@ -340,8 +349,8 @@ begin
       from {schema}.job_step s
       where s.job_id = w.job_id and s.name = w.name and {schema}.is_same_wait(s, w))
   then
-    -- The next wake-up is delayed by a quarter of this one's age, up to five seconds. An unfinished
-    -- search continues at once.
+    -- The next wake-up is delayed by a quarter of this one's age, up to five seconds. It inherits
+    -- `created_at`, so the delays grow. An unfinished search resets the age, and continues at once.
     c.created_at := case when judged.verdict = 'searching' then now() else c.created_at end;
     insert into {schema}.wait_call (created_at, due_at, subject_hash, first_job_id, last_job_id)
       select c.created_at, now() + least((now() - c.created_at) / 4, '5 seconds'),
@@ -395,6 +404,7 @@ declare
 begin
   woken := 0;
 
+  -- Whether the past events of an awaited type are still to be listed.
   select bool_or(t.unread_seq is not null) into has_unread from {schema}.awaited_type t;
   if has_unread is null then
     -- No type is awaited. A wait for children needs none, so there may still be wake-ups.
@@ -418,8 +428,8 @@ begin
     handled_ids := handled_ids || wake_up.id;
     previous_job_id := null;
 
-    -- The limit covers the budget of 500, the up to 1,000 waits of the last job, and the first wait
-    -- that is left over.
+    -- A round stops only between jobs. So the limit covers 500 waits for the budget, up to 1,000
+    -- more of the job at which the budget runs out, and one wait that shows that jobs remain.
     for step in
       select *
       from {schema}.job_step s
@@ -436,7 +446,8 @@ begin
         exit;
       end if;
 
-      -- One read serves the whole round, because it may pass over many deleted rows of `owed`.
+      -- Only a wait for an event needs the unlisted events. They are read once for the whole round,
+      -- because that read may pass over many deleted rows of `owed`.
       if unlisted is null and step.kind is null then
         unlisted := {schema}.read_overtaken();
       end if;

@@ -21,8 +21,8 @@
    coalesce(tally.discarded_ids[1 : {named_max}], '{}') as discarded_ids,
    coalesce(tally.cancelled_ids[1 : {named_max}], '{}') as cancelled_ids
  from (
-   -- The stored counts serve only if all members completed, because any other can be retried. No
-   -- member is read then.
+   -- If the group's stored counts say that all members completed, `stored.total` has their number,
+   -- and no member is read. Other counts may be stale, because a failed member can be retried.
    select case
      when {job_group}.counts -> 'completed' = {job_group}.counts -> 'total'
        then ({job_group}.counts ->> 'total')::bigint

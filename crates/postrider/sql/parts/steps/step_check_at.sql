@@ -1,6 +1,6 @@
--- The time at which retention first checks whether a step's job is gone. That is when a job that
--- completes on the step's day will have left the history: an hour after the end of that day, plus
--- the retention.
+-- The time at which retention first checks whether a step's job is gone. By then, a job that
+-- completed on the step's day has left the history. The time is the end of that day, plus an hour,
+-- plus the retention of completed jobs.
 --
 -- The last term spreads a day's steps over an hour, so that each chunk of retention can start its
 -- scan at a later time.

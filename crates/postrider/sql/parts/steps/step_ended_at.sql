@@ -1,5 +1,5 @@
--- When a finished step has ended. For a wait that is the time of its event, its deadline or the end
--- of its children, however much later an engine has noticed.
+-- When a finished step has ended. A wait has ended at the time of its event, at its deadline or
+-- with its children, even if an engine has noticed that much later.
 --
 -- Takes:
 --   {step}  the alias of a row of `job_step`

@@ -12,6 +12,8 @@ select starter.job_id as parent_id, starter.finished_at, starter.is_handled, sta
   siblings.created_at as began_at
 from (
   select listed.group_id from {schema}.group_member listed
+  -- `job_id > 0` is the predicate of group_member_of_job. Only a child has a `place`, and `is true`
+  -- keeps the planner from reading the index on that.
   where listed.job_id = {child} and listed.job_id > 0 and (listed.place is not null) is true
   limit 1) membership
 cross join lateral (

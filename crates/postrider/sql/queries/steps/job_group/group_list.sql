@@ -22,7 +22,8 @@ with matching as not materialized (
     and (not :only_unfinished or g.finished_at is null)
 ),
 
--- Has a branch for each case, so that job_group_of_application can skip the groups of children.
+-- Has a branch for each value of `:with_children`. The second repeats the predicate of the index
+-- job_group_of_application, which leaves out the groups of children.
 page as (
   (select * from matching g where :with_children order by g.id desc limit :rows_max)
   union all

@@ -9,6 +9,7 @@ select g.id, g.name, parent.*
 from (
   select m.group_id
   from {schema}.group_member m
+  -- `job_id > 0` is the predicate of group_member_of_job.
   where m.job_id = :job_id and m.job_id > 0
   -- `+ 0` keeps the planner from scanning the primary key, which has this order.
   order by m.group_id + 0 desc limit :rows_max) m

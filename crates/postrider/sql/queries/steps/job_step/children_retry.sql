@@ -1,5 +1,5 @@
--- Retries the failed ones among 1,000 children. They have no event that retention could delete, so
--- this needs no routing lock.
+-- Reads the next 1,000 children of a group, and retries those that have failed. Children have no
+-- event that retention could delete, so this needs no routing lock.
 --
 -- Parameters:
 --   :group_id  bigint
@@ -14,6 +14,7 @@ with chunk as materialized (
   order by m.job_id limit 1000
 ),
 
+-- Gives the CTE `retried`. In the condition, `h` is a job in the history, and `s` its subscription.
 {retry_jobs(
   which => h.id = any(array(select c.job_id from chunk c where c.ended_as is not null))
     and s.deleted_at is null

@@ -1,5 +1,5 @@
 -- Counts those of a subscription's newest discarded jobs whose first workflow version is `:version`
--- or lower.
+-- or lower. `is_cut` says that there may be more discarded jobs than were read.
 --
 -- Parameters:
 --   :subscription_id  integer
@@ -12,7 +12,8 @@ select count(*) filter (where ({schema}.versions_of_job(h.id))[1] <= :version) a
 from (
   select h.id
   from {schema}.job_discarded h
-  -- Compares with a range, so that only job_discarded_of_subscription has this order.
+  -- `between` instead of `=` keeps `subscription_id` in the sort order, which only the index
+  -- job_discarded_of_subscription can then provide.
   where h.subscription_id between :subscription_id and :subscription_id and h.state = 'discarded'
   order by h.subscription_id desc, h.id desc
   limit :jobs_max) h

@@ -11,8 +11,8 @@
 select step.name,
   coalesce(a.started_at, a.finished_at) as started_at,
   coalesce(later.started_at, a.finished_at) as finished_at,
-  -- The first line of the attempt's error. That is not this step's error if the handler went on
-  -- after the step, and then failed in another.
+  -- The first line of the attempt's error. It is left out if the handler went on after this step
+  -- and then failed in another, because the error belongs to the last step in the report.
   case
     when later.started_at is null or a.report -> 'steps' ->> -1 = step.name
       then left(split_part(ltrim(a.error, E' \n'), E'\n', 1), 500)
@@ -29,8 +29,8 @@ from (
     limit :rows_max) a) a
 -- An attempt's report lists the steps that failed in it.
 cross join jsonb_array_elements_text(a.report -> 'steps') step(name)
--- If the handler caught a failure that is not stored as a step, `passed_by` names the step with
--- which it went on. The start of that step dates the failure.
+-- `later` is the step with which the handler went on, if it caught a failure that is not stored as
+-- a step. The report names it in `passed_by`, and its start is taken as the time of the failure.
 left join {schema}.job_step later
   on later.job_id = :job_id
     and later.name = a.report -> 'passed_by' ->> step.name

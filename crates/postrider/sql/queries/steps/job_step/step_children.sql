@@ -1,5 +1,5 @@
 -- Lists a job's steps with children, each with its children counted by state. `started` is the
--- number of children that the step has started.
+-- number of children that the step has started, and `first_ids` has the lowest of their ids.
 --
 -- Parameters:
 --   :job_id       bigint

@@ -2,7 +2,7 @@
 --
 -- Parameters:
 --   :job_id     bigint
---   :bytes_max  bigint  the most bytes of results, of which the largest are omitted
+--   :bytes_max  bigint  the most bytes of all results; the largest results are omitted to fit
 --   :only       text    the one step whose result is wanted, whatever its size; or null
 --
 -- Indexes: a_step_is_stored_once, job_pkey, and the unique name of a group.
@@ -15,7 +15,8 @@ select s.name, s.started_at, s.finished_at, s.bytes, s.is_omitted, s.kind,
   {unseen_failures(record => s)} as unseen_failures,
   s.has_dropped_output is true as has_dropped_output,
 
-  -- Failures and children. A step that has finished before its children has lost a race.
+  -- Failures and children. `has_lost` marks a step that was finished before its children had ended,
+  -- because its branch lost a race.
   coalesce(s.failures, 0) as failures,
   s.is_handled is true as is_handled,
   s.kind = 'children' and s.is_handled and (
@@ -41,7 +42,8 @@ select s.name, s.started_at, s.finished_at, s.bytes, s.is_omitted, s.kind,
   not exists (select from {schema}.job j where j.id = :job_id) as has_job_ended
 from (
   select *,
-    -- Without `:only`, results are included from the smallest up, until they exceed the limit.
+    -- With `:only`, the results of all other steps are omitted. Without it the comparison is null,
+    -- and results are included from the smallest up, until they exceed the limit.
     coalesce(name <> :only, sum(bytes) over (order by bytes, name) > :bytes_max) as is_omitted,
     -- The deadline, type and subject of the other kinds are internal.
     kind is null or kind = 'condition' as shows_wait

@@ -3,8 +3,8 @@
 -- the open waits, in the order of their deadlines. The row without a name is the job's record.
 -- Every row tells whether the job is cancelled.
 --
--- A failed step with attempts left has a row only if it is still in its backoff, so that this run
--- must not try it. `has_due_step` explains when an operator has ended that backoff.
+-- A failed step with attempts left is returned only while it is in its backoff, which tells this
+-- run not to try it. `has_due_step` explains how an operator ends that backoff early.
 --
 -- Parameters:
 --   :job_id   bigint
@@ -16,6 +16,7 @@ select s.name::text collate "default" as name,
   coalesce(s.output_text, s.output::text, 'null') as output,
   case when s.kind = 'failure' then coalesce(s.output ->> 'error', '') end as error,
   s.failures,
+  -- The step or one of its children has failed, and the handler has not gone on after that.
   (s.kind is not null and s.failures > 0 and s.is_handled is null) is true as is_unhandled,
   s.finished_at is null as is_open,
   s.type is null as is_sleep,
@@ -30,6 +31,7 @@ select s.name::text collate "default" as name,
   is_cancelled
 from {schema}.notice_cancellation(:job_id, :token) is_cancelled
 cross join {schema}.load_steps(:job_id, :token, :version) s
+-- Keeps every row, except a failed step with attempts left whose backoff is over.
 where case
   when s.finished_at is not null or s.kind is distinct from 'failure' then true
   when s.since > {now} then {schema}.has_due_step(:job_id, {now})

@@ -1,4 +1,5 @@
--- Keeps a retry in this transaction from forgetting the failures of its job's steps.
+-- Makes a retry in this transaction keep the failures of its job's steps. `apply_retry` reads the
+-- setting, and would otherwise forget them.
 --
 -- Always one row.
 select set_config('postrider.retry', 'from_step', true)

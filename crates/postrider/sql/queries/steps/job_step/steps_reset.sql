@@ -18,6 +18,8 @@ resumed as (
   returning s.name
 ),
 
+-- Deletes the steps. An unfinished one counts as finishing last. `nullif` keeps an empty `:name`
+-- from finding the row without a name.
 forgotten as (
   delete from {schema}.job_step s
   where s.job_id = :job_id

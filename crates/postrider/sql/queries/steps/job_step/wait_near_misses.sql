@@ -2,8 +2,8 @@
 -- the job's latest wait that is open or has timed out, and returns the newest event for each
 -- reason. Those events may belong to any tenant.
 --
--- No index finds events by their subject. Those of the awaited types are found through
--- `listed_event` if they have the job's tenant or none. All others are found only among the newest
+-- No index finds events by their subject. Events of the awaited types are found through
+-- `listed_event`, if they have the job's tenant or none. All others are found only among the newest
 -- events.
 --
 -- Parameters:
@@ -14,7 +14,8 @@
 --
 -- No row: the job has no such wait, or no such event was found.
 with
--- The wait. `second_tenant` is the other tenant that it hears, or else its own again.
+-- The wait. `second_tenant` is '' if it also hears events without a tenant, and otherwise its own
+-- tenant again. `own_seq` is the event that its job delivers, if any.
 wait as materialized (
   select w.name, w.tenant, w.subject, w.due_at, w.finished_at, j.event_seq as own_seq,
     case when w.kind is null then w.since end as since,
@@ -73,7 +74,7 @@ candidates as materialized (
    limit 20)
 ),
 
--- The candidates with the reason why they did not count, which is null unless they came close.
+-- The candidates, each with the reason why it did not count, or with null if it was no near miss.
 judged as materialized (
   select w.name, e.seq, e.type::text, e.tenant::text, e.occurred_at,
     case
@@ -93,6 +94,7 @@ judged as materialized (
       when e.occurred_at < w.since then 'too_early'
       -- A filter would take too long on large payloads.
       when pg_column_size(e.data) > 262144 and w.filter is not null then null
+      -- The verdict is null if the event passes, 'no' if it does not, and otherwise an error.
       when {filter_verdict(filter => w.filter, event => e)} <> 'no' then 'filter_error'
       when {filter_verdict(filter => w.filter, event => e)} is not null
         -- An error within a comparison is not raised, but makes the result null.
