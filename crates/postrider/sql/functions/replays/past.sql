@@ -1,9 +1,10 @@
 -- What replays to a subscription and redeliveries to an endpoint share: which past events can be
 -- sent again, and which lanes are stuck.
 
--- Returns the events with `after` < seq <= `up_to` that a recipient with these `types`, `of_tenant`
--- and `filter` can get again. A null tenant or filter means any. `verdict` is that of
--- `filter_verdict`.
+-- Returns the events that a recipient with these `types`, `of_tenant` and `filter` can get again,
+-- among those with `after` < seq <= `up_to` and `since` <= time < `until`. A null tenant or filter
+-- means any. The filter removes no row: `verdict` is null if the event passes, 'no' if it does not,
+-- and otherwise the filter's error.
 --
 -- It leaves out an event that awaits its fan-out, which will be delivered live, and one that was
 -- skipped or erased. The planner inlines this function, so the caller's settings and limit apply.

@@ -16,7 +16,8 @@
 
 -- Returns an array with an object for each day of a replay's period: when the day `starts` and
 -- `ends`, and its `first` and `last` seq. A chunk can thus name its days, and lock only their
--- partitions. A day extends to the next partition, so the days cover the default partition too.
+-- partitions. A day ends where the next partition starts, so the days cover the default partition
+-- too.
 --
 -- The result stays valid, because a replay's events are fixed at its start.
 create or replace function {schema}.replay_days(r {schema}.replay) returns jsonb
@@ -32,6 +33,7 @@ begin
   -- Keeps partitions from being replaced meanwhile.
   perform from only {schema}.event;
 
+  -- The name of each daily partition ends in its date.
   for starts, ends in
     select d.at, lead(d.at, 1, 'infinity') over (order by d.at)
     from (
@@ -50,7 +52,8 @@ begin
       select e.seq into last_seq from {schema}.event e
       where e.occurred_at >= starts and e.occurred_at < ends order by e.seq desc limit 1;
 
-      -- Rolling back the subtransaction releases the partition's locks.
+      -- The error is deliberate: it rolls back the subtransaction, which releases the partition's
+      -- locks. The variables keep their values.
       raise no_data_found;
     exception when no_data_found then
       if last_seq > r.after_seq then
@@ -107,8 +110,9 @@ begin
 end
 $$;
 
--- Returns the replay's next events in order, up to `batch_end` and at most `most` of them. The
--- subscription's current types, tenant and filter apply. `failure` is the error of the filter.
+-- Returns the replay's next events in order, up to the seq `batch_end`. `most` limits their number,
+-- unless it is null. The subscription's current types, tenant and filter apply. `failure` is the
+-- filter's error, or null if the event has passed it.
 create or replace function {schema}.replay_events(r {schema}.replay, batch_end bigint, most bigint)
   returns table (seq bigint, occurred_at timestamptz, tenant text, key text, failure text)
   language plpgsql set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off
@@ -140,6 +144,7 @@ begin
         r.after_seq, batch_end, lower_bound, upper_bound, types, s.tenant, s.filter) e
       where (r.key is null or e.key = r.key)
         and (r.tenant is null or e.tenant = r.tenant)
+        -- The replay covers the events that were fanned out before it started.
         and e.routing_version < r.routing_version
         -- An event is missed if neither its fan-out nor a replay has given the subscription a job.
         and (not r.missed_only
@@ -183,15 +188,15 @@ $$;
 -- Creates up to `most` jobs and returns the updated replay. The caller shares the routing lock.
 --
 -- The jobs of a backfill come before all live jobs of the subscription. Those of other replays have
--- the lowest priority, 4. In an ordered lane, only the event's seq counts.
+-- the lowest priority, 4. In an ordered lane, the event's seq alone decides the order.
 create or replace function {schema}.replay_send(r {schema}.replay, most bigint, at timestamptz)
   returns {schema}.replay language plpgsql as $$
 declare
   s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
   batch_end bigint := {schema}.replay_batch_end(r);
   job_priority smallint := case when r.is_backfill then s.priority else 4 end;
-  -- A backfill's jobs are due a second before it began, because a fan-out may have begun just
-  -- before the subscription was created, and waited for it.
+  -- A backfill's jobs are due a second before the backfill began, so that they precede all live
+  -- jobs. A fan-out may have begun just before the subscription was created, and waited for it.
   job_due_at timestamptz := case
     when r.is_backfill then r.created_at - interval '1 second'
     else at
@@ -219,6 +224,7 @@ begin
     lane_id => w.lane_id,
     place => case when s.lane_on_failure is not null then w.seq end)},
 
+  -- The events on which the filter has raised an error.
   unjudged as (
     select w.job_id, s.id as subscription_id, job_priority as priority, s.lane_on_failure,
       w.seq, w.occurred_at, w.tenant, w.key, w.failure as error
@@ -258,7 +264,8 @@ begin
 end
 $$;
 
--- Returns the ids of a replay's unfinished jobs. Does not apply to backfills.
+-- Returns the ids of a replay's unfinished jobs. It finds them by their priority of 4, so it does
+-- not work for a backfill, whose jobs have the priority of their subscription.
 create or replace function {schema}.replay_backlog(r {schema}.replay) returns setof bigint
   language sql stable set enable_seqscan = off set jit = off set enable_bitmapscan = off as $$
   select j.id from {schema}.job j
@@ -268,9 +275,9 @@ create or replace function {schema}.replay_backlog(r {schema}.replay) returns se
       where m.event_seq = j.event_seq and m.replay_id + 0 = r.id)
 $$;
 
--- Counts a replay's unfinished jobs anew, and returns the updated replay. All jobs of a stuck lane
--- but one are `stuck`. So one key cannot fill the backlog, while an outage that hits every key
--- still does.
+-- Counts a replay's unfinished jobs anew, and returns the updated replay. In a stuck lane (see
+-- `is_stuck`), all jobs but one count as `stuck`. So one failing key cannot fill the backlog, while
+-- an outage that hits every key still does.
 create or replace function {schema}.replay_recount(r {schema}.replay, at timestamptz)
   returns {schema}.replay language plpgsql stable set enable_seqscan = off set jit = off as $$
 begin
@@ -295,7 +302,8 @@ create or replace function {schema}.replay_step(r {schema}.replay, at timestampt
   returns {schema}.replay language plpgsql as $$
 declare
   s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
-  -- A chunk has the jobs of a tenth of a second, and at most 1,000.
+  -- A chunk has the jobs that `rate` allows in a tenth of a second, and at most 1,000. Without a
+  -- rate it has 1,000.
   most bigint := least(1000, (r.rate + 9) / 10);
   rests_until timestamptz;
 begin
@@ -305,7 +313,8 @@ begin
     return {schema}.replay_count(r);
   end if;
 
-  -- A large backlog is counted only when the result matters: at the end, or near the limit.
+  -- `r.backlog` falls only when the jobs are counted anew. A backlog of over 1,000 is counted only
+  -- when the result matters: at the end, or near the limit.
   if r.backlog > 0 and (
     r.backlog <= 1000
     or r.phase = 'finishing'
@@ -378,8 +387,8 @@ begin
     return;
   end if;
 
-  -- The routing lock keeps retention from deleting an event while its job is created.
-  -- Only one chunk runs at a time, which limits the load of all replays together.
+  -- The advisory lock lets only one chunk run at a time, which limits the load of all replays
+  -- together. The routing lock keeps retention from deleting an event while its job is created.
   if not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' replay', 11))
     or not {schema}.share_routing((select version from {schema}.routing))
   then
@@ -401,6 +410,7 @@ begin
       r.phase := 'cancelled';
     end if;
 
+    -- A completed backfill resumes its subscription, unless an operator has paused that meanwhile.
     if r.is_backfill and r.phase = 'completed' and not r.keeps_paused then
       update {schema}.subscription s set paused_at = null where s.id = r.subscription_id;
     end if;
@@ -410,6 +420,7 @@ begin
       min_seq = r.min_seq, max_seq = r.max_seq, oldest_at = r.oldest_at, newest_at = r.newest_at,
       jobs = r.jobs, backlog = r.backlog, stuck = r.stuck, measured_since = r.measured_since,
       days = coalesce(o.days, r.days),
+      -- `at` is when the chunk began, so four times its duration leaves a rest of three times.
       due_at = greatest(r.due_at,
         case when yields then at + least(4 * (clock_timestamp() - now()), '10 seconds') end),
       advanced_at = case
@@ -421,7 +432,7 @@ begin
       last_error = null
     where o.id = r.id;
 
-    -- The subscription of a backfill is paused until the end, so workers can start nothing before.
+    -- The subscription of a backfill is paused, so its jobs can start only once it has completed.
     has_jobs := case when r.is_backfill then r.phase = 'completed' else r.jobs > stored.jobs end;
   exception
     when lock_not_available then

@@ -13,8 +13,8 @@ declare
   numbers integer[];
 begin
   foreach item in array string_to_array(field, ',') loop
-    -- An item is `*`, `FIRST` or `FIRST-LAST`, each with an optional `/STEP`. These are its three
-    -- parts.
+    -- An item is `*`, `FIRST` or `FIRST-LAST`, each with an optional `/STEP`. `parts` gets FIRST,
+    -- LAST and STEP. A bare `*` is valid only as the whole field.
     parts := regexp_match(item,
       '^(?:\*|([0-9]{1,2}|[A-Z]{3})(?:-([0-9]{1,2}|[A-Z]{3}))?)(?:/([1-9][0-9]?))?$');
     if parts is null or item = '*' and field <> '*' then
@@ -64,7 +64,8 @@ begin
     return 'it needs five fields: minute, hour, day of month, month, day of week';
   end if;
 
-  -- Every month has a last day, so the first can stand for `L`.
+  -- `L` is the last day of the month, and `?` is any day. Both occur in every month, so day 1 can
+  -- stand for them in the checks below.
   days := case
     when fields[3] in ('L', '?') then '{1}'
     else {schema}.cron_numbers(fields[3], 1, 31)
@@ -77,8 +78,9 @@ begin
     when {schema}.cron_numbers(fields[2], 0, 23) is null then 'the hour must be from 0 to 23'
     when days is null then 'the day of month must be from 1 to 31, or L for the last'
     when months is null then 'the month must be from 1 to 12, or JAN to DEC'
-    -- `FRI#2` is the second Friday of the month, and `FRIL` the last. With `+` before the day of
-    -- week, both day fields must match.
+    -- The first pattern accepts `?`, `FRI#2` for the second Friday of the month, and `FRIL` for the
+    -- last. Any other field is a list, and may start with `+`, which means that both day fields
+    -- must match.
     when fields[5] !~ '^(\?|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)(#[1-5]|L))$'
         and {schema}.cron_numbers(regexp_replace(fields[5], '^\+(?=\w)', ''), 0, 7, weekday_names)
           is null
@@ -122,12 +124,13 @@ exception when invalid_parameter_value then
 end
 $$;
 
--- Returns when the clocks of a zone first show a time, or when they skip it. Engines place the
--- ticks of periodic jobs and schedules in the same way. `at time zone` differs: of an hour that
--- occurs twice, it takes the later one.
+-- Returns the instant at which the clocks of a zone first show the time `local`, or jump over it.
+-- Engines place the ticks of periodic jobs and schedules in the same way. `at time zone` differs:
+-- of an hour that occurs twice, it takes the later one.
 create or replace function {schema}.instant_of(local timestamp, zone_name text) returns timestamptz
   language plpgsql stable as $$
 declare
+  -- `is_time_zone` explains the colon.
   zone text := ':' || zone_name;
   usual timestamptz := local at time zone zone;
   -- The same time with the offset of a day earlier, from before any change of the clocks.

@@ -3,8 +3,8 @@
 -- A row of `schedule` has:
 --
 --   kind          a name that its kind has or had
---   cron          null only for a schedule that was deleted while its tenant was arriving
---   counts_from   when its times were changed, until an engine has computed the next tick
+--   cron          null only for a schedule that was deleted while its tenant was moving here
+--   counts_from   when its times were changed; null once an engine has computed the next tick
 --   due_at        when an engine next looks at it: at the change, and then at each tick
 --   revision      raised by each change and tick. An engine's plan is valid only for the revision
 --                 that it has read, so each tick gets one job
@@ -56,14 +56,15 @@ begin
     where s.name = {schema}.current_name(set_schedule.kind) and s.source = 'enqueue'
       and s.deleted_at is null and not {schema}.is_own(s.name))
   then
-    perform {schema}.refuse_kind(kind, null);
+    perform {schema}.refuse_kind(kind, batch_position => null);
   end if;
 
-  perform {schema}.check_text('key', key, 1024, null);
-  perform {schema}.check_text('cron', cron, 255, null);
-  perform {schema}.check_text('time_zone', time_zone, 128, null);
+  perform {schema}.check_text('key', key, bytes_max => 1024, batch_position => null);
+  perform {schema}.check_text('cron', cron, bytes_max => 255, batch_position => null);
+  perform {schema}.check_text('time_zone', time_zone, bytes_max => 128, batch_position => null);
 
-  -- Checks the arguments and the tenant as `enqueue` does.
+  -- Checks the arguments and the tenant as `enqueue` does. The nulls are the other options of
+  -- `enqueue`, which a schedule does not have.
   perform {schema}.checked_due_at(
     arguments, null, null, null, null, tenant, key, null, null, null, null, null, null, at);
 
@@ -100,6 +101,7 @@ begin
     return 'created';
   end if;
 
+  -- The next tick stays as it is, if there is one and the expression and the zone are the same.
   keeps_times := stored.due_at is not null
     and (stored.cron, stored.time_zone) is not distinct from (cron, time_zone);
   if keeps_times and (stored.arguments, stored.catch_up) = (arguments, catch_up) then
@@ -126,15 +128,15 @@ create or replace function {schema}.delete_schedule(kind text, key text, tenant 
 declare
   stored {schema}.schedule;
 begin
-  perform {schema}.check_text('kind', kind, 128, null);
-  perform {schema}.check_text('key', key, 1024, null);
-  perform {schema}.check_text('tenant', tenant, 255, null);
+  perform {schema}.check_text('kind', kind, bytes_max => 128, batch_position => null);
+  perform {schema}.check_text('key', key, bytes_max => 1024, batch_position => null);
+  perform {schema}.check_text('tenant', tenant, bytes_max => 255, batch_position => null);
 
   stored := {schema}.lock_schedule(kind, key, tenant);
   delete from {schema}.schedule c where c.id = stored.id;
 
-  -- If the tenant is arriving, the schedule may still be on its way here. This row without a `cron`
-  -- keeps the copy out.
+  -- If the tenant is moving to this database, a copy of the schedule may still be on its way. A row
+  -- without a `cron` keeps `tenant_import_schedule` from storing that copy.
   if {schema}.tenant_is_moving(tenant) and ({schema}.tenant_moving()).is_target then
     insert into {schema}.schedule (due_at, tenant, kind, key, time_zone, catch_up, arguments)
       values (now(), tenant, ({schema}.names_of_kind(kind))[1], key, 'UTC', 'skip', '{}')
@@ -190,7 +192,7 @@ begin
       for no key update skip locked) c);
   advanced := cardinality(locked);
 
-  -- The ticks of a moving tenant wait, so that both databases cannot enqueue the same one.
+  -- The ticks of a moving tenant wait, so that the two databases cannot both enqueue the same one.
   if ({schema}.tenant_moving()).id is not null then
     with waiting as (
       update {schema}.schedule c set due_at = at + interval '5 seconds'
@@ -200,9 +202,12 @@ begin
     select array(select unnest(locked) except select w.id from waiting w) into locked;
   end if;
 
-  -- The move is over, so the rows that kept copies out are no longer needed.
+  -- The remaining tenants are not moving, so their rows without a `cron` have no copy to keep out
+  -- any more (see `delete_schedule`).
   delete from {schema}.schedule c where c.id = any(locked) and c.cron is null;
 
+  -- Each plan with its schedule and its kind. `kind_id` is null if the kind is not declared. The
+  -- `false` tells `lane_of` that the jobs are not batched.
   with planned as materialized (
     select c.id, c.tenant, c.kind, c.key, c.arguments, p.ticks, p.next, p.problem,
       s.id as kind_id, s.priority, s.lane_on_failure is not null as in_order,

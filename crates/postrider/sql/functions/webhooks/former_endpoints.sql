@@ -1,6 +1,6 @@
--- Notes the tenant and URL of an endpoint that is deleted or gets another URL, so that an import
--- does not create it again; a trigger on `endpoint`. A tenant's move deletes only endpoints that it
--- has copied, and copies the notes too.
+-- A trigger on `endpoint`. Notes the tenant and URL of an endpoint that is deleted or gets another
+-- URL, so that an import does not create it again. A tenant's move needs no new note, because it
+-- deletes only endpoints that it has copied, and copies the existing notes too.
 create or replace function {schema}.note_former_endpoint() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin

@@ -4,9 +4,9 @@
 -- The event gets a UUIDv7 of its own, which inboxes need. The relay declares a new type as
 -- internal.
 --
--- The listener has measured the body against the source's limit, which replaces `data_bytes_max`.
--- JSON may take twice that as PostgreSQL prints it. If it takes more, it is refused, and the
--- listener records the request as bytes instead.
+-- The HTTP server has measured the body against the source's limit, which replaces
+-- `data_bytes_max`. JSON may take twice that limit as PostgreSQL prints it. If it takes more, it is
+-- refused, and the server records the request as bytes instead.
 create or replace function {schema}.record_incoming(
   source text, revision uuid, sender_id bytea, type text, subject text, data jsonb, body bytea,
   content_type text, headers jsonb)
@@ -21,7 +21,7 @@ declare
   seq bigint;
   occurred_at timestamptz;
 begin
-  -- A limit above 4 MiB has a column of its own, and 4194303 stands for it in the settings.
+  -- A limit above 4 MiB is in `large_body_bytes_max`. The settings then have the stand-in 4194303.
   select s.tenant,
     coalesce(
       case when s.settings -> 'body_bytes_max' = '4194303' then s.large_body_bytes_max end,
@@ -38,9 +38,10 @@ begin
   {draw_event_seq(variable => seq)};
   occurred_at := clock_timestamp();
 
-  -- The hash of the sender's id, as a UUIDv8, claims a row of `record_key`. So a concurrent repeat
-  -- waits for the first commit. The same hash stands for the content, which may differ because
-  -- senders add retry counts.
+  -- Detects a repeat by claiming a row of `record_key`, so a concurrent repeat waits for the first
+  -- commit. The row's id is the hash of the sender's id, with the version digit of a UUIDv8. The
+  -- same hash is passed in place of a hash of the content, because senders add retry counts, and a
+  -- repeat may therefore differ.
   if not {schema}.claim_record_key(
     overlay(left(encode(sender_hash, 'hex'), 32) placing '8' from 13)::uuid,
     sender_hash, seq, occurred_at, null)
@@ -52,7 +53,8 @@ begin
   select t.is_limited or t.rules is not null into is_checked from {schema}.event_type t
   where t.type = record_incoming.type;
   if not found then
-    -- A sender cannot create more than 1,000 types. `/` is the character after `.`.
+    -- A source may have 1,000 types, and any further one becomes `other`. The range finds the types
+    -- that start with the prefix and a dot, because `/` is the character after `.`.
     if (select count(*) from {schema}.event_type t
         where t.type > prefix || '.' and t.type < prefix || '/') >= 1000 then
       type := prefix || '.other';
@@ -62,6 +64,7 @@ begin
 
   subject := {schema}.watch_fit(subject, 1024);
   data := case when body is null then coalesce(data, '{}') end;
+  -- The nulls leave out the key, the headers and the position in a batch.
   perform {schema}.check_large_event(subject, data, null, tenant, null, body, content_type,
     2 * coalesce(body_bytes_max, 0), null);
 
@@ -69,6 +72,7 @@ begin
     perform {schema}.check_unfit(type, data, null);
   end if;
 
+  -- An undeclared type has no schema, but a backlog limit may apply to it.
   if is_checked is not false then
     perform {schema}.check_backlog(type, tenant, seq, null);
   end if;

@@ -1,4 +1,5 @@
--- A replay that starts now, before it is stored.
+-- Builds the row of a replay that starts now, without storing it. Its routing version is the next
+-- one, so it covers the events that have been fanned out so far.
 --
 -- Takes:
 --   {columns}  a jsonb object with the columns of `replay` that the caller sets

@@ -1,4 +1,4 @@
--- The hash by which `former_endpoint` knows a tenant's URL. The URL itself may hold a secret.
+-- The hash by which `former_endpoint` knows a tenant's URL. The URL itself may contain a secret.
 --
 -- Takes:
 --   {tenant}  the tenant

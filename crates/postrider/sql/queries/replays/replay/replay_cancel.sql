@@ -1,4 +1,4 @@
--- Ends a replay, and lets the subscription of a backfill start.
+-- Cancels a replay. The subscription of a backfill resumes, unless an operator has paused it too.
 --
 -- Parameters:
 --   :id  bigint

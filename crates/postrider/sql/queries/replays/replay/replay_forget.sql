@@ -1,6 +1,7 @@
--- Deletes a chunk of the `replay_job` rows of a replay that ended 30 days ago, and finally the
--- replay itself. A replay stays while its events may be retained, because they would count as
--- missed without it. A backfill also stays while its subscription has unfinished replayed jobs.
+-- Deletes a chunk of the `replay_job` rows of a replay that ended over 30 days ago, and with the
+-- last chunk the replay itself. A replay stays while its events may be retained, because without
+-- its rows they would count as missed. A backfill also stays while its subscription has unfinished
+-- replayed jobs.
 --
 -- Parameters:
 --   :rows_max  bigint
@@ -10,7 +11,8 @@ with expired as materialized (
   select r.id
   from {schema}.replay r
   join {schema}.subscription s on s.id = r.subscription_id
-  -- The `case` looks for jobs only once the replay is old enough.
+  -- The `case` looks for jobs only once the replay is old enough. `newest_at` is the time of its
+  -- newest event, or null if it has none.
   where case
     when coalesce(r.finished_at, s.deleted_at) < {now} - interval '30 days'
       and coalesce(

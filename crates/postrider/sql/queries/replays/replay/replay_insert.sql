@@ -14,6 +14,7 @@ started as (
   select n.subscription_id, n.is_backfill, n.since, n.since_seq, n.until, n.globs, n.type_pattern,
     n.key, n.tenant, n.missed_only, n.routing_version, n.rate, n.backlog_max, n.after_seq,
     n.last_seq
+  -- `replay_new` gives the CTE `new`, whose column `r` is a whole row of `replay`.
   from (select (r).* from new) n
   on conflict do nothing
   returning id, subscription_id, is_backfill

@@ -24,6 +24,7 @@ select r.id, s.name as subscription, r.is_backfill, r.since, r.since_seq, r.unti
   derived.skipped,
   case
     when derived.is_running and r.advanced_at > moment.at - interval '1 minute'
+      -- The time so far, times the jobs that are left, divided by the jobs done in that time.
       then (
         extract(epoch from moment.at - r.measured_since) * 1000
           * greatest(0, r.events - derived.skipped - r.jobs + r.backlog)

@@ -10,6 +10,7 @@
 -- Always one row, whose `state` is the `:replay` of the next chunk.
 with {replay_new(columns => :replay)}
 
+-- `replay_new` gives the CTE `new`, whose column `r` is a whole row of `replay`.
 select to_jsonb(c) as state,
   c.phase <> 'counting' as is_complete,
   c.events, c.oldest_at, c.newest_at

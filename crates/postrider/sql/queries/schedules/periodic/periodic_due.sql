@@ -1,8 +1,8 @@
 -- The periodic jobs whose next tick has come, the longest due first, and the time.
 --
 -- Parameters:
---   :overdue_max_us  bigint  how far back to look, or null for a full scan, which also reads the
---                            entries of all past ticks that an old snapshot keeps
+--   :overdue_max_us  bigint  how far back to look, or null for no limit. That also reads the index
+--                            entries of all past ticks that an old snapshot keeps.
 --
 -- Index: periodic_due. No row: none is due.
 select p.id, p.name, p.cron, p.time_zone, p.catch_up, p.catch_up_max, p.next_due_at,

@@ -16,7 +16,8 @@ with due as materialized (
   where p.id = :id
     and p.next_due_at = :expected_due_at
     and p.paused_at is null
-    -- After waiting for a rename, `p` has a kind that the snapshot does not know yet.
+    -- If the lock has waited for a rename, `p` is the new row and `was` the one in the snapshot.
+    -- The snapshot does not know the kind's new name, so the result is `taken`.
     and p.kind = (select was.kind from {schema}.periodic was where was.id = :id)
   for no key update
 ),
@@ -26,7 +27,7 @@ kind as materialized (
   select s.id,
     coalesce(d.priority, s.priority) as priority,
     named.key,
-    {schema}.lane_of(s.id, s.lane_by, '', named.key, false) as lane_id,
+    {schema}.lane_of(s.id, s.lane_by, '', named.key, is_batched => false) as lane_id,
     s.lane_on_failure is not null as in_order
   from due d
   join {schema}.subscription s on s.name = d.kind and s.source = 'enqueue' and s.deleted_at is null
@@ -61,7 +62,8 @@ marked as (
   lane_id => k.lane_id,
   place => case when k.in_order then t.job_id end)},
 
--- Advances the periodic job. A new job resets the result of the last one.
+-- Advances the periodic job. `t` is the latest tick that got a job, if any. A new job clears the
+-- stored result of the job before it.
 moved as (
   update {schema}.periodic p
   set next_due_at = :next_due_at,

@@ -12,6 +12,7 @@ cross join lateral (
 where p.id = q.id
   and q.last_state is null
   and q.last_job_id is not null
-  -- `p` may have changed while the update waited for its lock.
+  -- `q` is the row in the snapshot. `p`, the same row, may have changed while the update waited for
+  -- its lock.
   and p.last_state is null
   and p.last_job_id = q.last_job_id

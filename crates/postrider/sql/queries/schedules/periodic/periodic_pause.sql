@@ -6,8 +6,8 @@
 -- No row: not found.
 update {schema}.periodic p
 set paused_at = case
-  -- A pause that an app began by dropping the declaration gets a new time. The app lifts only a
-  -- pause that still has its own time, so this one then stays.
+  -- An app pauses a periodic job that it no longer declares, and later resumes it only if
+  -- `paused_at` is unchanged. So a new time keeps the app from ending the operator's pause.
   when {is_paused_by_app(periodic => p)}
     then clock_timestamp()
   else coalesce(p.paused_at, clock_timestamp())

@@ -8,7 +8,7 @@
 with wanted as materialized (
   select p.id, named.key, p.arguments, s.id as kind_id,
     coalesce(p.priority, s.priority) as priority,
-    {schema}.lane_of(s.id, s.lane_by, '', named.key, false) as lane_id,
+    {schema}.lane_of(s.id, s.lane_by, '', named.key, is_batched => false) as lane_id,
     case when s.id is not null then nextval('{schema_in_literal}.job_id_seq') end as job_id,
     s.lane_on_failure is not null as in_order
   from {schema}.periodic p
@@ -32,7 +32,7 @@ with wanted as materialized (
   lane_id => w.lane_id,
   place => case when w.in_order then w.job_id end)},
 
--- Makes the new job the periodic job's latest.
+-- Makes the new job, which `add_jobs` gives as `added`, the periodic job's latest.
 noted as (
   update {schema}.periodic p
   set last_job_id = j.id, last_state = null, last_finished_at = null, last_error = null

@@ -28,7 +28,7 @@ with
 stage as materialized (
   select d.id, n.tenant, n.subject_patterns, n.filter, n.created_at,
     case when :only_seq is null then 4 else d.priority end as priority,
-    {schema}.lane_of(d.id, d.lane_by, n.tenant, n.id::text, false) as lane_id,
+    {schema}.lane_of(d.id, d.lane_by, n.tenant, n.id::text, is_batched => false) as lane_id,
     array(
       select m.type
       from {schema}.endpoint_glob g
@@ -78,9 +78,11 @@ wanted as materialized (
     where target.subject_patterns is null or p.subject like any (target.subject_patterns)
     offset 0
   ) e
-  -- The event's finished deliveries. `is_delivered` is null if none counts.
+  -- The event's finished deliveries to this endpoint. `is_delivered` is null if there is none, or
+  -- if all were replaced.
   cross join lateral (
-    -- A replaced delivery does not count, because it outlasts the record of its replacement.
+    -- A replaced delivery does not count, because it stays in the history longer than a completed
+    -- replacement. The event would then be sent again for 'discarded'.
     select bool_or(h.state = 'completed')
         filter (where h.ended_because is distinct from 'replaced') as is_delivered,
       max(h.finished_at) as ended_at,
@@ -93,8 +95,8 @@ wanted as materialized (
   where e.verdict is null
     and (
       :which = 'all'
-      -- No delivery has completed, and none is unfinished. An event without any finished delivery
-      -- is sent for 'missing', but not for 'discarded'.
+      -- No delivery has completed, and none is unfinished. If `is_delivered` is null, the event is
+      -- sent for 'missing', but not for 'discarded'.
       or not coalesce(past.is_delivered, :which = 'discarded')
         and (
           select true

@@ -1,6 +1,8 @@
--- Counts an endpoint's pending, running, completed and discarded deliveries. The limits are
--- subqueries, because a planner that expects fewer rows than a known limit reads and sorts them
--- all.
+-- Counts an endpoint's pending, running, completed and discarded deliveries.
+--
+-- The limits are subqueries, which hides their value. A planner that expects fewer rows than a
+-- known limit would read and sort them all. The tests for `is not null` repeat the predicates of
+-- the indexes.
 --
 -- Parameters:
 --   :endpoint_id  bigint
@@ -8,6 +10,8 @@
 --   :count_max    bigint  the most rows to read per state; `is_cut` says that there may be more
 --
 -- Indexes: job_of_endpoint, job_history_of_endpoint, lane_pkey, job_pkey. One row per state.
+--
+-- The CTE `stage` has the `id` of the deliveries' subscription, and the endpoint's `lane_id`.
 with {endpoint_lane(endpoint_id => :endpoint_id, tenant => :tenant)}
 
 select 'pending' as state,

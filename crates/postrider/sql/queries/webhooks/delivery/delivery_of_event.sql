@@ -7,6 +7,8 @@
 --
 -- Indexes: event_is_one, a_glob_matches_a_type_once, an_endpoint_has_a_glob_once, endpoint_pkey,
 -- job_history_of_endpoint, job_due_in_lane. No row: no endpoint subscribes to the type.
+--
+-- `stage` is the subscription whose jobs are the deliveries. Their key is their endpoint's id.
 with stage as materialized (
   select s.id, s.lane_by
   from {schema}.subscription s
@@ -31,7 +33,7 @@ left join lateral (
     where j.event_seq = e.seq
       and j.key = n.id::text
       and j.lane_id = (
-        select {schema}.lane_of(s.id, s.lane_by, e.tenant, n.id::text, false)
+        select {schema}.lane_of(s.id, s.lane_by, e.tenant, n.id::text, is_batched => false)
         from stage s
       )
     union all

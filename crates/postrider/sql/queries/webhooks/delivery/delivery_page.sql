@@ -4,12 +4,15 @@
 --   :endpoint_id  bigint
 --   :tenant       text      the endpoint's tenant
 --   :states       text[]    only these stored states, or null for all
---   :was_tried    boolean   only those that are due later, and were or were not tried; or null
+--   :was_tried    boolean   only those that are due later: if true the ones that were tried, if
+--                           false the others; null for all
 --   :before       bigint    only events with a lower seq, or null for all
 --   :limit        bigint
 --   :seqs         bigint[]  only these events, or null for all
 --
 -- Indexes: job_of_endpoint, job_history_of_endpoint, job_attempt_of_job, event_is_one.
+--
+-- The CTE `stage` has the `id` of the deliveries' subscription, and the endpoint's `lane_id`.
 with {endpoint_lane(endpoint_id => :endpoint_id, tenant => :tenant)},
 
 -- The newest of the unfinished and the finished deliveries.
@@ -66,7 +69,7 @@ select p.id, p.event_seq, e.id as event_id, e.type as event_type, e.subject,
   (latest.report ->> 'took_ms')::bigint as took_ms
 from page p
 cross join lateral (
-  -- A failed delivery's report is stored with its last attempt.
+  -- A completed delivery has its report as its output. That of a failed one is in its last attempt.
   select coalesce(
     p.report,
     (

@@ -1,6 +1,7 @@
 -- Reads a delivery's age in microseconds, and how often its receiver has postponed it, up to 100.
--- The age counts from its first attempt, or from the first after its last discard if it was
--- retried. Only snoozes with a report count, because only an attempt that sent a request has one.
+-- The age is the time since its first attempt, or if it was discarded and retried, since the first
+-- attempt after that. A snooze is counted only if it has a report, which shows that a request was
+-- sent.
 --
 -- Parameters:
 --   :job_id  bigint

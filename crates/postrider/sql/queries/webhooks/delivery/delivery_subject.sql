@@ -9,6 +9,8 @@
 --
 -- Indexes: job_of_endpoint, job_history_of_endpoint, event_is_one.
 -- Always one row: the events, and the last event scanned if the limit was reached.
+--
+-- The CTE `stage` has the `id` of the deliveries' subscription, and the endpoint's `lane_id`.
 with {endpoint_lane(endpoint_id => :endpoint_id, tenant => :tenant)},
 
 scanned as materialized (

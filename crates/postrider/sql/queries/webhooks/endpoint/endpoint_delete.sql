@@ -1,6 +1,6 @@
--- Deletes an endpoint and its secrets. Clears its lane's limits and releases the lane, so that it
--- is deleted once it is empty. Must come after `endpoint_lock` in the same transaction, or it might
--- miss the lane.
+-- Deletes an endpoint and its secrets. Clears its lane's limits and releases the lane, so that the
+-- lane is deleted once it is empty. The transaction must run `endpoint_lock` first, or this
+-- statement might miss the lane.
 --
 -- Parameters:
 --   :id      bigint
@@ -29,7 +29,7 @@ freed as (
     version = l.version + 1
   from gone g
   join {schema}.subscription s on s.name = 'webhook.delivery' and s.deleted_at is null
-  where l.id = {schema}.lane_of(s.id, s.lane_by, g.tenant, g.id::text, false)
+  where l.id = {schema}.lane_of(s.id, s.lane_by, g.tenant, g.id::text, is_batched => false)
 )
 
 select g.id

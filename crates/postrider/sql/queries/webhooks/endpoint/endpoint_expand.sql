@@ -1,5 +1,7 @@
--- Runs the second stage of the webhook fan-out: completes jobs of `webhook.fanout`, and creates one
--- delivery per matching endpoint. Safe to run in several processes at once.
+-- Runs the second stage of the webhook fan-out. In the first, the ordinary fan-out has given each
+-- event one job of the subscription `webhook.fanout`. This statement completes those jobs, and
+-- creates a job of `webhook.delivery` for each matching endpoint. Safe to run in several processes
+-- at once.
 --
 -- Parameters:
 --   :events_max     bigint
@@ -46,16 +48,16 @@ taken as materialized (
   limit :events_max
 ),
 
--- Skips a job that changed after this statement's snapshot. The lock gets the job's newest row
--- version, but its progress is read from the snapshot, so another process's deliveries would be
--- repeated.
+-- Skips a job that changed after this statement's snapshot, which does not see the row version at
+-- `address`. The job's progress would be read from that snapshot, so the deliveries that another
+-- process has just created would be repeated.
 picked as materialized (
   select t.*
   from taken t
   cross join lateral (select j.id from {schema}.job j where j.ctid = t.address limit 1) j
 ),
 
--- Each job's event, and the last endpoint that an earlier execution has served.
+-- Each job's event, and as `after_id` the last endpoint that an earlier execution has served, or 0.
 with_event as materialized (
   select p.*, e.tenant, e.type, e.subject,
     coalesce(x.after_endpoint_id, 0) as after_id,
@@ -123,7 +125,8 @@ wanted as materialized (
   where w.nth <= :endpoints_max
 ),
 
--- The deliveries whose filter matched or failed, with their lanes.
+-- The deliveries whose filter matched or raised an error, with their lanes. Each endpoint has a
+-- lane, whose key is its id. The `false` tells `lane_of` that the jobs are not batched.
 delivery as materialized (
   select w.*,
     {schema}.lane_of(s.delivery_id, s.lane_by, w.tenant, w.endpoint_id::text, false) as lane_id
@@ -132,6 +135,7 @@ delivery as materialized (
   where w.failure is distinct from 'no'
 ),
 
+-- Gives the CTE `added`.
 {add_jobs(
   source => delivery d where d.failure is null,
   id => d.job_id,
@@ -177,7 +181,7 @@ progress_saved as (
   set after_endpoint_id = excluded.after_endpoint_id
 ),
 
--- Rewrites these jobs, so that `picked` of a concurrent statement notices their progress.
+-- Gives these jobs a new row version, so that `picked` of a concurrent statement skips them.
 moved_on as (
   update {schema}.job j
   set last_error = null

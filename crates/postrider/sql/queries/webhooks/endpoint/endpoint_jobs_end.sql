@@ -8,12 +8,15 @@
 --   :limit        bigint
 --
 -- Index: job_due_in_lane. Always one row: the number discarded.
+--
+-- The CTE `stage` has the endpoint's `lane_id`.
 with {endpoint_lane(endpoint_id => :endpoint_id, tenant => :tenant)},
 
 doomed as materialized (
   select j.id
   from {schema}.job j
   where j.lane_id = (select lane_id from stage)
+    -- True for every delivery. It is part of the predicate of job_due_in_lane.
     and j.place is null
     and j.state = 'pending'
     and j.key = :endpoint_id::text

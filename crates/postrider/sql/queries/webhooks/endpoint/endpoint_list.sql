@@ -11,6 +11,7 @@ select n.*, n.filter::text as filter_text, s.public_key,
   o.expires_at as old_secret_expires_at,
   -- The lane of an endpoint is held from its fifth failure in a row.
   n.failures >= 5 and n.disabled_at is null as is_held,
+  -- The row as JSON, from which `Endpoint::other_settings` takes the settings without a field.
   (to_jsonb(n) - 'headers_sealed') || coalesce(n.style, jsonb_build_object()) as as_json
 from {schema}.endpoint n
 left join {schema}.endpoint_secret s on s.endpoint_id = n.id and s.expires_at is null

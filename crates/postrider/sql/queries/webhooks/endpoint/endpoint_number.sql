@@ -1,5 +1,5 @@
--- Draws the ids of a new endpoint and a new secret in advance, because sealed values are bound to
--- them.
+-- Draws the ids of a new endpoint and a new secret in advance, because the encryption of the
+-- endpoint's headers and of the secret depends on them.
 --
 -- Always one row.
 select nextval('{schema_in_literal}.endpoint_id_seq') as endpoint_id,

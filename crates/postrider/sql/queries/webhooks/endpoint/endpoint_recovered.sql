@@ -19,12 +19,13 @@ where n.id = :id
     cross join lateral (
       select *
       from {schema}.lane l
-      where l.id = {schema}.lane_of(s.id, s.lane_by, n.tenant, n.id::text, false)
+      where l.id = {schema}.lane_of(s.id, s.lane_by, n.tenant, n.id::text, is_batched => false)
       limit 1
     ) l
     where s.id = :kind_id
       and l.held = 'failing'
-      -- Version 0.3.0 tells a requested wait only by the text of the reason.
+      -- Release 0.3.0 does not set `is_hold_requested`, so its holds are recognized by their
+      -- reason.
       and coalesce(l.is_hold_requested, l.held_reason like '% with Retry-After')
       and l.held_until > {now}
   )

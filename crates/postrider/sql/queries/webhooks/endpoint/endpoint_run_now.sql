@@ -8,7 +8,8 @@
 --
 -- Indexes: job_due_in_lane, job_attempt_of_job, job_pkey. Returns no rows.
 with
--- The deliveries that were attempted and are not due yet.
+-- The deliveries that were attempted and are not due yet. Reads one range of job_due_in_lane for
+-- each priority. That index requires `place is null`.
 later as materialized (
   select j.id
   from generate_series(1, 4) p(priority)
@@ -16,7 +17,7 @@ later as materialized (
     select j.id
     from {schema}.job j
     where j.lane_id = (
-        select {schema}.lane_of(s.id, s.lane_by, :tenant, :key, false)
+        select {schema}.lane_of(s.id, s.lane_by, :tenant, :key, is_batched => false)
         from {schema}.subscription s
         where s.id = :kind_id
       )

@@ -28,7 +28,8 @@ previous as (
   returning s.id
 )
 
--- Counting `previous` makes its update run first, because only one secret may be current.
+-- The condition is always true. It makes the update in `previous` run before the insert, because
+-- only one secret may be current.
 insert into {schema}.endpoint_secret (id, endpoint_id, key_id, sealed, public_key, created_at)
 select :secret_id, :endpoint_id, :key_id, :sealed, :public_key, (select at from moment)
 where (select count(*) from previous) >= 0

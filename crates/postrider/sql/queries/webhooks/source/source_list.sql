@@ -6,7 +6,7 @@
 --
 -- Indexes: the primary keys.
 select s.name, s.created_at, week.outcomes,
-  -- 4194303 stands in for a limit above 4 MiB.
+  -- A limit above 4 MiB has a column of its own, and 4194303 stands for it in the stored settings.
   case
     when s.settings -> 'body_bytes_max' = '4194303' and s.large_body_bytes_max is not null
       then jsonb_set(s.settings, '{body_bytes_max}', to_jsonb(s.large_body_bytes_max))
@@ -28,6 +28,7 @@ select s.name, s.created_at, week.outcomes,
        when o.outcome in ('invalid', 'over_rate', 'too_large', 'unsupported_encoding')
          and o.last_at > now() - interval '1 hour'
          then true
+       -- Any other refusal counts until a request is accepted.
        else o.last_at > coalesce(week.accepted_at, '-infinity')
      end
    order by o.last_at desc limit 1) as refusal

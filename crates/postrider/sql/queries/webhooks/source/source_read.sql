@@ -5,7 +5,7 @@
 --
 -- Index: source_pkey.
 select s.name, s.revision, s.key_id, s.sealed,
-  -- 4194303 stands in for a limit above 4 MiB.
+  -- A limit above 4 MiB has a column of its own, and 4194303 stands for it in the stored settings.
   case
     when s.settings -> 'body_bytes_max' = '4194303' and s.large_body_bytes_max is not null
       then jsonb_set(s.settings, '{body_bytes_max}', to_jsonb(s.large_body_bytes_max))
