@@ -1,12 +1,12 @@
 -- Adopts an application's own outbox table: its rows become events, and its old relay can stop.
 -- Each step is a transaction, so an interrupted takeover can be resumed.
 --
--- 1. `adopt_begin` creates the trigger, which first waits for open inserts. From then on, new rows
---    wait in `adoption_row`, so that they cannot overtake the unsent ones.
--- 2. `adopt_step` copies the unsent rows in front of them in the phase 'copying', and then records
---    both in chunks in the phase 'draining'.
--- 3. When few are left, it locks out writers, records the rest, and starts the phase 'forwarding',
---    in which the trigger records directly.
+-- 1. `adopt_begin` waits for open inserts, and creates the trigger. From then on, new rows wait in
+--    `adoption_row`, so that they cannot overtake those that the old relay has not sent.
+-- 2. In the phase 'copying', `adopt_step` copies the unsent rows there too, in front of the new
+--    ones. In the phase 'draining', it records all waiting rows in chunks.
+-- 3. When few are left, `adopt_step` locks out writers, records the rest, and starts the phase
+--    'forwarding', in which the trigger records directly.
 -- 4. After `adopt_finish`, the table deletes each new row again as it commits.
 --
 -- A row that cannot become an event is *set aside*: it stays in `adoption_row` with its `problem`.
@@ -21,6 +21,7 @@
 --   adopt_forward.sql   records that event
 
 -- Installs the trigger, or replaces the mapping of an adopted table. Returns the adoption's id.
+-- `given` is the part of the mapping that the user gave.
 create or replace function {schema}.adopt_begin(relation regclass, given jsonb) returns integer
   language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning
   set row_security = off set lock_timeout = '50ms' as $$
@@ -41,6 +42,7 @@ begin
         where k.id = a.id;
       if not found then
         insert into {schema}.adoption select (a).*;
+        -- `adopt_row` has chosen the id without drawing it, so the sequence must catch up.
         perform setval(s, greatest(a.id, pg_sequence_last_value(s)))
           from to_regclass('{schema_in_literal}.adoption_id_seq') s;
       end if;
@@ -56,7 +58,8 @@ end
 $$;
 
 -- Returns how many rows wait, counting up to 1,000. Rows wait in the order of `(is_new, id)`, so
--- the copied ones come first. Those up to `drained_to` are done.
+-- the copied ones come before those from the trigger. Copied rows with ids up to `drained_to` are
+-- done.
 create or replace function {schema}.adopt_waiting(adoption_id integer) returns bigint
   language sql as $$
   select count(*)
@@ -70,13 +73,14 @@ create or replace function {schema}.adopt_waiting(adoption_id integer) returns b
   ) waiting
 $$;
 
--- Takes the next step of a takeover. With `retries`, the step instead lets the rows that were set
--- aside wait again. Returns 'more' (call again now), 'done' or 'missing'.
+-- Takes the next step of a takeover. With `retries`, the step instead turns the rows that were set
+-- aside back into waiting rows. Returns 'more' (call again now), 'done' or 'missing'.
 create or replace function {schema}.adopt_step(adoption_id integer, retries boolean) returns text
   language plpgsql set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO'
   set bytea_output = 'hex' set row_security = off set lock_timeout = '50ms' as $$
 declare
   a {schema}.adoption;
+  -- The adoption's table as `relation`, and as `is_active` whether its trigger fires.
   adopted record;
   since timestamptz := clock_timestamp();
 begin

@@ -26,8 +26,8 @@ declare
   ticks bigint;
 begin
   for n in 1..2 * {schema}.adopt_integer(envelope, 8) loop
-
-    -- A length has seven bits in each byte. The eighth says that another byte follows.
+    -- Each name and value begins with its length, which has seven bits in each byte. The eighth bit
+    -- says that another byte follows.
     size := 0;
     for shift in 0..28 by 7 loop
       size := size | ((get_byte(envelope, at) & 127) << shift);
@@ -39,6 +39,7 @@ begin
     at := at + size;
   end loop;
 
+  -- The message must fill exactly the rest of the envelope.
   if {schema}.adopt_integer(envelope, at) <> length(envelope) - at - 4 then
     raise data_exception;
   end if;
@@ -128,7 +129,8 @@ begin
 end
 $$;
 
--- Parses a timestamp, or a Unix time. The length of that tells its unit: s, ms, us or ns.
+-- Parses a timestamp, or a Unix time in s, ms, us or ns, which has 10, 13, 16 or 19 digits. `rpad`
+-- pads or cuts a Unix time to the 16 digits of microseconds.
 create or replace function {schema}.adopt_time(value text) returns timestamptz
   language plpgsql stable as $$
 begin
@@ -147,7 +149,8 @@ $$;
 create or replace function {schema}.adopt_payload(e {schema}.adoption_row, fields jsonb)
   returns {schema}.adoption_row language plpgsql stable as $$
 begin
-  -- JSON is tried if the content type is that or empty. Without one, it is tried for a text column.
+  -- JSON is tried if the content type is `application/json` or empty. If the content type is null,
+  -- JSON is tried unless the payload is binary.
   if coalesce(fields ->> 'content_type' ~* '^(application/json *(;.*)?)?$',
       fields ->> 'bytes' is null) then
     begin
@@ -193,7 +196,7 @@ begin
   e.key := coalesce(nullif(fields ->> 'key', ''), e.subject);
   e.tenant := coalesce(fields ->> 'tenant', '');
 
-  -- One cheap check spares most rows the three calls.
+  -- One cheap check spares most rows the three calls of `watch_fit`, which makes any text valid.
   if not {schema}.is_name(e.subject || e.key || e.tenant, 255) then
     e.subject := {schema}.watch_fit(e.subject, 1024);
     e.key := {schema}.watch_fit(e.key, 1024);
@@ -207,11 +210,12 @@ begin
   if {schema}.adopt_is_uuid(id) then
     e.event_id := id::uuid;
   elsif id <> '' then
-    -- The time tells rows apart after the table's sequence was restarted. `adopt_record` tells
-    -- databases apart.
+    -- The time is part of the hash, because a table whose sequence was restarted repeats its ids.
+    -- `adopt_record` later makes the id differ between databases.
     e.event_id := {schema}.adopt_hash(concat_ws(' ', origin, id, fields ->> 'time'));
     e.headers := e.headers || jsonb_build_object('outbox-id', id);
   else
+    -- `adopt_fields_sql` yields null if the row lacks a mapped column.
     raise '%', case when fields is null
       then 'a column was renamed or dropped: adopt the table again'
       else 'id: is empty' end;
@@ -230,7 +234,9 @@ begin
     e.headers := coalesce({schema}.adopt_headers((fields ->> 'headers')::jsonb), '{}') || e.headers;
   end if;
 
-  -- Typical rows skip the full check: the names of mapped headers were checked with the mapping.
+  -- A typical row skips the full check. It has only mapped headers, whose names were checked with
+  -- the mapping, and whose values are short and free of control characters (which JSON prints with
+  -- a backslash). Its data is short, its type is not reserved, and it is not scheduled.
   if (fields ->> 'headers' is null
       and e.headers::text !~ '[\\\u007f-\u009f]'
       and pg_column_size(e.headers) < 2000

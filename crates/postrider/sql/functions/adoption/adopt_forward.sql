@@ -1,7 +1,11 @@
 -- Records outbox rows as events: new rows from the trigger, and waiting rows in chunks.
+--
+-- A parameter `e` is a *decoded* row: the event that `adopt_decode` has made of it.
+-- `adopt_mapping.sql` explains a row's `source` and `fields`.
 
 -- Records a decoded row as `record` would, but with the row's time, and with its id however old.
--- Returns 'recorded', 'duplicate', or 'taken' if the id belongs to a different event.
+-- Returns 'recorded', 'duplicate', or 'taken' if the id belongs to a different event. `row_id` is
+-- the id that the row has in its table.
 create or replace function {schema}.adopt_record(
   adoption_id integer, e {schema}.adoption_row, row_id text) returns text
   language plpgsql as $$
@@ -52,8 +56,9 @@ begin
 end
 $$;
 
--- Returns whether a row must wait for an earlier row with its key. As with a poisoned event, that
--- is so only if its type has an ordered subscription.
+-- Returns whether a row must wait for an earlier row of `adoption_row` with its key. `is_new` and
+-- `id` are the row's position there. It must wait only if its type has an ordered subscription,
+-- which is one with `lane_on_failure`.
 --
 -- It forces a generic plan, because the table's statistics date from the takeover and would have
 -- each call planned anew.
@@ -100,8 +105,9 @@ begin
 end
 $$;
 
--- Handles an insert into an adopted table; the generated trigger function calls it. Returns
--- 'recorded', 'duplicate', 'waiting' or 'set_aside'.
+-- Handles an insert into an adopted table; the generated trigger function calls it. `origin` names
+-- the table, and `mode` is the trigger's argument, 'wait' or 'forward'. Returns 'recorded',
+-- 'duplicate', 'waiting' or 'set_aside'.
 create or replace function {schema}.adopt_forward(
   adoption_id integer, origin text, mode text, source jsonb, fields jsonb) returns text
   language plpgsql as $$
@@ -109,7 +115,8 @@ declare
   e {schema}.adoption_row := {schema}.adopt_decode(origin, fields, clock_timestamp());
   outcome text;
 begin
-  -- The largest bigint stands for the row's id, because it comes after all stored rows.
+  -- The row is not stored, and comes after all that are. So its position is that of a new row with
+  -- the largest bigint as its id.
   if mode = 'forward' and e.problem is null
       and not {schema}.adopt_is_behind(adoption_id, true, 9223372036854775807, e) then
     outcome := {schema}.adopt_record(adoption_id, e, fields ->> 'id');
@@ -131,8 +138,8 @@ end
 $$;
 
 -- Copies the unsent rows to `adoption_row`, except those that are there already. A row that was
--- inserted after the trigger committed together with its waiting copy, so one snapshot sees both or
--- neither.
+-- inserted since the trigger exists has committed together with its waiting copy, so one snapshot
+-- sees both or neither.
 --
 -- Nested loops are disabled, because the statistics say that no row waits, however many do.
 create or replace function {schema}.adopt_copy(a {schema}.adoption, relation regclass) returns void
@@ -140,6 +147,8 @@ create or replace function {schema}.adopt_copy(a {schema}.adoption, relation reg
 declare
   unsent record;
 begin
+  -- %1 is Postrider's schema, %2 the query for the unsent rows, and %3 the expression for the
+  -- fields of the stored row `r`. $1 is the adoption's id, and $2 the table's name.
   for unsent in execute format(
       'select u.source, e from (%2$s) u
       cross join lateral %1$s.adopt_decode($2, u.fields, now()) e

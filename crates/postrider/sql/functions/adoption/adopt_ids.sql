@@ -6,8 +6,9 @@
 -- restore keeps them. Without a scope, the two ids are equal.
 --
 -- A copy of a template database has the template's scope until it joins the fleet under its own
--- name. Until then, its ids also depend on its database's name and oid. The column `home` has the
--- three values below as they were last noted, and comparing them shows that a database is a copy:
+-- name. Until then, its ids also depend on its database's name and oid. The column `home`, of
+-- `adoption` and of `fleet_join`, is an array of the three values below as they were last noted.
+-- Comparing them with the present ones shows whether a database is a copy:
 --
 -- | After                        | The database's name | Its oid | The oids of its tables |
 -- |------------------------------|---------------------|---------|------------------------|
@@ -38,16 +39,18 @@ declare
   home text[];
   here text[];
 begin
-  -- These run for each row, and cost less than one join.
+  -- These two queries run for each row, and cost less than one join.
   select s.installation into installation from {schema}.setting s;
   {fleet_identity} into fleet_name, home;
 
-  -- Outside a fleet, an `installation` alone decides, so that a copy can get lasting ids.
+  -- Only a database without any scope uses the adoption's `home`. Outside a fleet, one with an
+  -- `installation` has no `home` and is never taken for a copy, so setting that gives a copy
+  -- lasting ids.
   if installation = '' and fleet_name is null then
     select a.home into home from {schema}.adoption a where a.id = adoption_id;
   end if;
 
-  -- A copy of a template has another name and oid, but the same tables.
+  -- A copy of a template has another name [1] and oid [2], but the same oids of its tables [3].
   if home[1] <> current_database() then
     here := {database_home};
     if here[2] <> home[2] and here[3] = home[3] then

@@ -7,6 +7,7 @@
 --   only                     `COLUMN=PATTERN`, which selects the rows to forward
 --   unsent                   an SQL condition for the rows that the old relay has not sent
 --   request_id, destination  the columns that tell MassTransit's events from its other rows
+--   verbatim                 present if a JSON payload is to be kept byte for byte
 --
 -- Every other member is a template for a field of the event, such as `order:{id}`, or for one
 -- header if it is named `header:NAME`.
@@ -89,6 +90,7 @@ begin
     guessed := guessed - 'time';
   end if;
 
+  -- A composed field replaces the guess of the same name, unless it is null for lack of a column.
   return guessed - '{aggregate,sent_time,correlation}'::text[]
     || jsonb_strip_nulls(jsonb_build_object(
       'layout', layout,
@@ -110,7 +112,7 @@ begin
         case
           -- Debezium reads the WAL and marks nothing.
           when layout = 'debezium' then 'false'
-          -- These two delete the rows that they have sent.
+          -- Wolverine and MassTransit delete the rows that they have sent.
           when layout in ('wolverine', 'masstransit') then 'true'
         end)));
 end
@@ -209,7 +211,9 @@ begin
     mapping := mapping - 'payload' || jsonb_build_object('bytes', mapping -> 'payload');
   end if;
 
-  -- If `only` selects rows by their destination, it replaces the guess in `adopt_only_sql`.
+  -- If `only` selects rows by their destination, the member `destination` is removed, so that
+  -- `adopt_only_sql` does not also guess from it which rows are events. Removing '' changes
+  -- nothing.
   return mapping - case
     when '{' || split_part(mapping ->> 'only', '=', 1) || '}' = mapping ->> 'destination'
       then 'destination'
@@ -240,6 +244,7 @@ create or replace function {schema}.adopt_fields_sql(mapping jsonb) returns text
         when parts = '{}' then quote_literal(f.value)
         -- One column, which may be null.
         when f.value = '{' || parts[1] || '}' then format('source ->> %L', parts[1])
+        -- A text with columns: `order:{id}` becomes `format('order:%s', source ->> 'id')`.
         else format('format(%L%s)',
           regexp_replace(replace(f.value, '%', '%%'), '\{[^{}]+\}', '%s', 'g'),
           (select string_agg(format(', source ->> %L', p.name), '' order by p.place)
@@ -264,7 +269,8 @@ create or replace function {schema}.adopt_only_sql(mapping jsonb) returns text
   language sql stable as $$
   select string_agg(c.condition, ' and ')
   from (
-    -- `only` is `COLUMN=PATTERN`, in which `*` is the only wildcard.
+    -- `only` is `COLUMN=PATTERN`, in which `*` is the only wildcard. So the wildcards of `like` are
+    -- escaped, and `*` becomes `%`.
     select format('concat(new.%I) like %L', part[1],
       replace(regexp_replace(part[2], '[%_\\]', '\\\&', 'g'), '*', '%'))
     from regexp_match(mapping ->> 'only', '^([^=]+)=(.*)$') part
@@ -278,8 +284,8 @@ create or replace function {schema}.adopt_only_sql(mapping jsonb) returns text
 
     union all
 
-    -- Its commands go to queues. An event has no destination, or goes to an exchange named
-    -- `Namespace:Type`, or to a topic.
+    -- MassTransit's commands go to queues. An event has no destination, or goes to an exchange
+    -- named `Namespace:Type`, or to a topic. The pattern has an alternative for each of the three.
     select format('concat(new.%I) ~* %L', btrim(mapping ->> 'destination', '{}'),
       '^$|^[^/]*//[^/]*/[^?]*(:|%3A)|[?&]type=topic')
     where mapping ? 'destination'
@@ -287,7 +293,8 @@ create or replace function {schema}.adopt_only_sql(mapping jsonb) returns text
 $$;
 
 -- Returns a query for the rows to forward that meet `condition`. Its columns are `source`,
--- `fields`, and for the rows' order `place` and `address`.
+-- `fields`, and for the rows' order `place` and `address`. A line break follows `condition`, which
+-- is the user's SQL and may end in a comment.
 create or replace function {schema}.adopt_rows_sql(relation regclass, mapping jsonb, condition text)
   returns text language sql stable as $$
   select format(

@@ -1,9 +1,10 @@
 -- Accounts for every part of an outbox table: what an adoption makes of each column, constraint,
 -- partition key and policy.
 --
--- Each part has a `fate`, which is a text for the user, and may have `stops`, the command that it
--- stops until the user accepts it. That is 'apply' if events would be wrong from the start, and
--- 'finish' if the part's meaning is lost once rows are deleted and the old relay is gone.
+-- Each part has a `fate`, which is a text for the user. It may also have `stops`, the command that
+-- is refused until the user accepts that fate. That is 'apply' if events would be wrong from the
+-- start, and 'finish' if the part's meaning is lost once rows are deleted and the old relay is
+-- gone.
 
 -- Lists a table's columns. `fields` are those of the event that a column goes into, and it
 -- `selects` if it helps to decide which rows are forwarded. `meaning` is guessed from its name:
@@ -74,7 +75,8 @@ create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb
   returns table (kind text, name text, fate text, stops text) language sql stable as $$
   with table_column as materialized (select * from {schema}.adopt_columns(relation, mapping))
 
-  -- A column stops `finish` if nothing uses it, unless it is known to be the old relay's.
+  -- A column stops `finish` if the mapping does not use it, and its meaning is unknown or
+  -- 'request'. Any other meaning marks it as the old relay's own.
   (select 'column', c.name,
     case
       when c.fields <> '{}' then 'gives the ' || array_to_string(c.fields, ', ')
@@ -116,11 +118,13 @@ create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb
         -- The index has every column of the event's id.
         coalesce(bool_and(c.number = any(i.indkey)) filter (where 'id' = any(c.fields)), false)
           as is_id,
+        -- The index has a serial or identity column.
         coalesce(
           bool_or(c.number = any(i.indkey)
             and pg_get_serial_sequence(relation::text, c.name) is not null),
           false) as is_generated,
-        -- The event's id depends on the row's time too, which that of a UUID does not.
+        -- The event's id depends on the row's time too: a time is mapped, and the index has no UUID
+        -- column.
         bool_or('time' = any(c.fields)) and not exists (
           select from pg_attribute a
           where a.attrelid = relation and a.attnum = any(i.indkey)
@@ -129,6 +133,7 @@ create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb
     ) covers
   where i.indrelid in (select relation union select t.relid from pg_partition_tree(relation) t)
     and (i.indisunique or i.indisexclusion)
+    -- A partition's copy of its parent's index is left out.
     and not exists (select from pg_inherits h where h.inhrelid = i.indexrelid)
   order by 2)
 
@@ -232,6 +237,7 @@ begin
       end
     order by c.number
   loop
+    -- Looks for one value that meets the condition. $1 is the column's name.
     execute format(
         'select left(v, 40) from (%s) u, concat(u.source ->> $1) v where v <> '''' and %s limit 1',
         doubt.rows, doubt.condition)

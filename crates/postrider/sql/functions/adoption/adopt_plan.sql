@@ -10,7 +10,7 @@ declare
   class pg_class := (select c from pg_class c where c.oid = relation);
   mapping jsonb;
 begin
-  perform {schema}.citus_check_capture(relation, false);
+  perform {schema}.citus_check_capture(relation, is_watch => false);
 
   if class.relkind not in ('r', 'p')
       or class.relpersistence = 't'
@@ -49,6 +49,7 @@ begin
     from {schema}.adoption stored, {schema}.adopt_table(stored) t
     where adopt_row.relation in (t.relation, {schema}.adopt_carrier(stored.id));
   if not found then
+    -- Any unlisted trigger of an adoption on this table gives its id, so the `mark` is empty.
     select
         {schema}.capture_id('adoption', relation, '',
           pg_sequence_last_value('{schema_in_literal}.adoption_id_seq')),
@@ -58,11 +59,13 @@ begin
       where n.oid = class.relnamespace;
   end if;
 
-  -- `known_as` is the table's present name. The first stays, because event ids depend on it.
+  -- `known_as` is the table's present name. `schema_name` and `table_name` keep the name under
+  -- which it was first adopted, because event ids depend on that.
   a.known_as := (
     select array[n.nspname, class.relname] from pg_namespace n where n.oid = class.relnamespace);
 
-  -- Look for unsent rows again if the trigger has missed some, or other rows are wanted now.
+  -- Copies the unsent rows if the adoption is new, its trigger has missed some, or other rows are
+  -- wanted now.
   if not ({schema}.adopt_table(a)).is_active
       or (a.mapping -> 'unsent', a.mapping -> 'only')
         is distinct from (mapping -> 'unsent', mapping -> 'only') then
@@ -102,6 +105,8 @@ begin
       'Let the old relay catch up, or narrow the condition with --unsent.');
   end if;
 
+  -- %1 is Postrider's schema, %2 the query for the unsent rows, and %3 that for all rows to
+  -- forward. The three arrays are `undeclared`, `unrouted` and `problems`.
   execute format($query$
     with seen as materialized (
       select distinct e.type, e.tenant, e.problem,

@@ -27,9 +27,10 @@ create or replace function {schema}.adopt_carrier(adoption_id integer) returns r
   where g.tgparentid = 0
 $$;
 
--- Returns an adoption's table, or null if it was dropped, and whether its trigger fires. A renamed
--- table stays the adoption's, unless a table that is not adopted takes its name. That successor is
--- then the adoption's table, although it has no trigger yet.
+-- Returns an adoption's table, or null if it was dropped, and whether its trigger fires. That is
+-- usually the `carrier`, which has the trigger, even after a rename. But if a table that is not
+-- adopted has taken the carrier's name, that `successor` is the adoption's table, although it has
+-- no trigger yet. Without a carrier, the table is looked up by its name.
 create or replace function {schema}.adopt_table(
   a {schema}.adoption, out relation regclass, out is_active boolean)
   language sql stable security definer set search_path = pg_catalog, pg_temp as $$
@@ -99,7 +100,7 @@ create or replace function {schema}.adopt_trigger_sql(a {schema}.adoption, relat
     E'create or replace trigger %I after insert on %s\n  for each row %sexecute function %s(%L)',
     {schema}.adopt_trigger(a.id),
     relation,
-    'when (' || {schema}.adopt_only_sql(a.mapping) || ') ',
+    'when (' || {schema}.adopt_only_sql(a.mapping) || ') ', -- null, so no text, for all rows
     left({schema}.adopt_function(a.id), -2), -- without its parentheses
     case a.phase when 'forwarding' then 'forward' else 'wait' end)
 $$;
@@ -120,8 +121,9 @@ create or replace function {schema}.adopt_deleter(a {schema}.adoption) returns t
 $$;
 
 -- Returns the statements that make each forwarded row disappear at commit. Until then the writer
--- can read, update or delete it, as ORMs expect. The function belongs to the table's owner, because
--- a delete may run that role's triggers. It deletes nothing unless the row was forwarded.
+-- can read, update or delete the row, as ORMs expect. The deleting function belongs to the table's
+-- owner, because a delete may run that role's triggers. It deletes a row only while the forwarding
+-- trigger is enabled, and has the same `when`, so only forwarded rows go.
 create or replace function {schema}.adopt_deleter_sql(a {schema}.adoption, relation regclass)
   returns text[] language sql stable as $$
   select array[

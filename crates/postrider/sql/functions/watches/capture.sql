@@ -88,7 +88,8 @@ begin
 
   select f.fault, f.detail into fault, detail
   from (
-    -- Some needed event has no trigger. Only the root needs one for truncation (32).
+    -- Some needed event has no trigger: a bit of `events` is not in `c.events`. Only the root needs
+    -- one for truncation, so the mask clears that bit (32) for the others, while -1 keeps all bits.
     select 1, 'missing', c.id::regclass::text, c.id
     from covered c
     where trigger_fault.events & ~c.events & case when c.id = relation then -1 else ~32 end <> 0
@@ -123,6 +124,7 @@ begin
       and s.source in ('configuration file', 'command line')
       and exists (select from covered c where not c.fires_always)
   ) f(place, fault, detail, id)
+  -- Among equal faults, that of the root comes first.
   order by f.place, f.id <> relation, f.id limit 1;
 end
 $$;
@@ -149,7 +151,7 @@ $$;
 
 -- Returns the id for a new watch or adoption of a table. If the table has unlisted triggers whose
 -- function contains the text `mark`, it returns their id, so that they are replaced. Otherwise it
--- returns an id above `last` that no unlisted trigger has.
+-- returns an id above `last`, the highest one used so far, that no unlisted trigger has.
 create or replace function {schema}.capture_id(kind text, relation regclass, mark text, last bigint)
   returns integer language sql stable as $$
   select coalesce(

@@ -1,5 +1,6 @@
 -- Makes the triggers of stored watches and timers anew: `rewatch` those of one table, and
--- `watch_renew` the functions of all.
+-- `watch_renew` the functions of all. A column's *label* is the name that it had when its watch was
+-- made. `rewatch` makes the current names the new labels.
 
 -- Drops the triggers of a table's watches, and of the watches of a table that it has replaced.
 -- Returns an array for `watch_put_on`, with one object for each watch:
@@ -15,7 +16,8 @@ declare
 begin
   lock table {schema}.watch in share row exclusive mode;
 
-  -- The array has all watches before the first drop locks the table.
+  -- The watches are collected in an array first, so that the search is over before a drop locks the
+  -- table.
   foreach w in array array(
     select stored from {schema}.watch stored
     where stored.id in (
@@ -73,6 +75,9 @@ begin
         and a.attnum = (entry -> 'numbers' -> c.label)::smallint
         and not a.attisdropped
       order by c.place);
+
+    -- A timer's column comes first, and `watch_of_table` removes its repeat. A watch that has lost
+    -- all its columns is left with the primary key.
     if w.timer is not null then
       w.columns := time_column || w.columns;
     elsif w.columns = '{}' then
@@ -101,7 +106,8 @@ begin
       -- A trigger added since then may change columns that an update does not name.
       w.named_only and {schema}.watch_changers(relation) is null);
 
-    -- Without its triggers, the watch of a renamed table is not found again.
+    -- Keeps what `watch_of_table` cannot know. That includes the id, because it does not find the
+    -- watch of a renamed table without its triggers.
     renewed.id := w.id;
     renewed.all_columns := w.all_columns;
     renewed.timer := w.timer;
@@ -134,7 +140,6 @@ declare
   taken jsonb;
   since timestamptz := clock_timestamp();
 begin
-
   for tries in 1..1000 loop
     begin
       taken := {schema}.watch_take_off(watched);

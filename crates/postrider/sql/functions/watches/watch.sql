@@ -11,8 +11,9 @@
 --   watch_snapshot.sql     records the rows that the table already has
 --   rewatch.sql            makes the triggers anew
 --
--- A change of triggers waits only 50 ms for its locks, because writers queue behind it. It is then
--- tried again, until `await_table` gives up.
+-- A change of triggers waits only 50 ms for its locks, because writers queue behind it. After a
+-- failed try, `await_table` sleeps before the next, and raises an error after 20 seconds. So no
+-- loop over `tries` reaches its upper bound.
 
 -- Public API: is `watch` with one more setting.
 -- - `tombstones`: Mark each deletion as a tombstone. Also record one under a row's old subject, key
@@ -76,7 +77,7 @@ create or replace function {schema}.watch_preview(
   named_only boolean default false)
   returns text[] language sql security definer set search_path = pg_catalog, pg_temp as $$
   select {schema}.declare_watch_preview(relation, type, subject, columns, include, key, tenant,
-    named_only, null)
+    named_only, tombstones => null)
 $$;
 
 -- Deletes a watch by id and returns whether it existed. Dropping the function drops the triggers.
@@ -106,7 +107,7 @@ create or replace function {schema}.unwatch(relation text, type text) returns bo
   select coalesce(
     {schema}.watch_end(coalesce(
       {schema}.watch_find(to_regclass(relation), relation, unwatch.type),
-      -- The name may now be that of a table which has replaced the watched one.
+      -- `relation` may now name a table that has replaced the watched one.
       (select w.id from {schema}.watch w
        where w.type = unwatch.type and {schema}.watch_successor(w) = to_regclass(relation)))),
     false)

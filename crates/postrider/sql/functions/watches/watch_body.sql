@@ -26,6 +26,7 @@ create or replace function {schema}.watch_table(watch_id integer) returns regcla
     from {schema}.triggers_of({schema}.watch_function(watch_id) || '()') g
     where g.tgparentid = 0
   )
+  -- The root is the one whose parent has no such triggers.
   select w.id::regclass
   from watched w
   where not exists (
@@ -50,8 +51,9 @@ $$;
 -- watch on all columns also reads those that were added since, under their current names.
 create or replace function {schema}.watch_names(w {schema}.watch, relation regclass) returns jsonb
   language sql stable as $$
-  -- The columns that the update trigger names, in table order. It names some only with
-  -- `named_only`, or if version 0.3.0 has made it. 16 = UPDATE.
+  -- The columns that the update trigger names, in table order. It names columns only with
+  -- `named_only`, or if version 0.3.0 has made it. They are then those of `w.bound`, in the same
+  -- order, so a label and its column have the same `place`. 16 = UPDATE.
   with in_trigger as (
     select d.refobjsubid as number, row_number() over (order by d.refobjsubid) as place
     from pg_depend d
@@ -65,6 +67,8 @@ create or replace function {schema}.watch_names(w {schema}.watch, relation regcl
     group by 1
   ),
 
+  -- The labels of the columns that the watch reads. `w.bound` is null for a watch that is older
+  -- than that column.
   labels as (
     select b.label, b.place,
       count(*) over () = (select count(*) from in_trigger) as are_all_in_trigger
@@ -202,7 +206,7 @@ end
 $$;
 
 -- Returns the statements that build the deletion under a row's old name, if an update may have
--- changed that name.
+-- changed that name. They set the variables that `watch_tombstone_parts` declares.
 create or replace function {schema}.watch_old_name_branch(
   w {schema}.watch, relation regclass, names jsonb) returns text
   language sql stable as $$
@@ -240,7 +244,8 @@ $$;
 
 -- Returns the parts of a trigger function that record the deletion under a row's old name: their
 -- variables, the statements for when Postrider's schema was renamed, and the usual statements. All
--- are null for a watch without tombstones.
+-- are null for a watch without tombstones. In both sets of statements, `m` is the header from
+-- `watch_moved`, which is null if the name has stayed the same.
 create or replace function {schema}.watch_tombstone_parts(
   w {schema}.watch, out variables text, out when_renamed text, out usual text)
   language sql stable as $$
@@ -250,12 +255,17 @@ create or replace function {schema}.watch_tombstone_parts(
   old_tenant text;
   old_data jsonb;
 $variables$,
+    -- `%%1$I` is left for the trigger function to fill in with `home`, the schema's new name. $1 is
+    -- the event's type, $2 to $5 are the old subject, data, key and tenant, and $6 to $8 the new
+    -- subject, key and tenant.
     format($renamed$    if may_have_moved then
       execute format('select %%1$I.watch_record($1, $2, $3, $4, $5, m) '
           'from %%1$I.watch_moved($2, $4, $5, $6, $7, $8) m where m is not null', home)
         using %L, old_subject, old_data, old_key, old_tenant, subject, key, tenant;
     end if;
 $renamed$, w.type),
+    -- `batch_position => 0` makes a violation of the type's schema only a warning; see
+    -- `check_unfit`.
     format($usual$  if may_have_moved then
     if old_data is null or not %1$s.is_short(old_data) and %1$s.watch_is_large(old_data) then
       select * into old_subject, old_key, old_tenant, old_data
@@ -276,7 +286,8 @@ $usual$,
   where w.tombstones
 $$;
 
--- Returns the branch of the trigger function that builds the event for one operation.
+-- Returns the branch of the trigger function that builds the event for one operation. Its `if` is
+-- left open: `watch_body` puts `els` before the next branch, and closes the last.
 create or replace function {schema}.watch_branch(
   w {schema}.watch, relation regclass, names jsonb, op text) returns text
   language plpgsql stable as $$
@@ -342,6 +353,7 @@ create or replace function {schema}.watch_new_columns_branch(w {schema}.watch, r
     -- The operations whose events depend on all columns.
     case when w.include in ('new', 'both') then '{INSERT,UPDATE,DELETE}'
       else '{UPDATE,DELETE}' end,
+    -- The columns that the function knows, each as `NAME TYPE_OID`.
     array_agg(distinct a.attname || ' ' || a.atttypid))
   from tree
   join pg_attribute a on a.attrelid = tree.id and a.attnum > 0 and not a.attisdropped
@@ -368,7 +380,9 @@ begin
   select * into tombstones from {schema}.watch_tombstone_parts(w);
 
   -- An update that has changed no watched column records nothing. A watch on all columns compares
-  -- whole rows, so there this can be the update of a column that only a child table has.
+  -- whole rows, so it also sees the update of a column that only a child table has (`attinhcount`
+  -- is 0). It skips an empty list of changes only in such a table. Any other watch has skipped such
+  -- updates in `watch_opening`, and must check again only after `watch_anew`.
   if w.all_columns then
     before_record := $own$  if data -> 'changed' = '[]' then
     if exists (select from pg_attribute a join pg_inherits i on i.inhrelid = a.attrelid
@@ -403,6 +417,9 @@ $unchanged$;
   -- The body has four steps. It builds the event in a subtransaction. If Postrider's schema was
   -- renamed, it finds the schema through its own trigger and records there. If the event could not
   -- be built, it asks `watch_anew`. Last, it records.
+  --
+  -- %4, %5 and %6 each begin with `if`, so `els` before one makes an `elsif`. The `else` is for a
+  -- truncation. `batch_position => 0` makes a violation of the type's schema only a warning.
   return format($body$
 declare
   subject text;
@@ -488,8 +505,9 @@ create or replace function {schema}.watch_mend(w {schema}.watch, relation regcla
   returns void language plpgsql as $$
 begin
   if (select p.prosrc <> {schema}.watch_body(w, relation, names)
-        -- `pg_get_functiondef` reads the current function. A transaction whose snapshot shows an
-        -- earlier one may see an earlier watch too, and must not install that.
+        -- `prosrc` is the function as this transaction's snapshot shows it, but
+        -- `pg_get_functiondef` reads the current one. If they differ, `w` may be outdated too, and
+        -- must not be installed.
         and strpos(pg_get_functiondef(p.oid), p.prosrc) > 0
       from pg_proc p
       where p.oid = to_regprocedure({schema}.watch_function(w.id) || '()'))
@@ -543,9 +561,11 @@ begin
     order by a.place
   loop
     begin
+      -- The expressions refer to `old` and `new`, so the rows $1 and $2 get these aliases.
       execute format('select %s, %s, %s, %s from (select ($1).*) old, lateral (select ($2).*) new',
           attempt.subject, attempt.key, attempt.tenant, attempt.data)
         into subject, key, tenant, data using old, new;
+      -- The third attempt has built the event of an insert, so its `op` is put right.
       if attempt.taken_for <> op then
         data := data || jsonb_build_object('op', op_name);
       end if;

@@ -51,7 +51,7 @@ create or replace function {schema}.check_watched(relation regclass) returns voi
 declare
   class pg_class;
 begin
-  perform {schema}.citus_check_capture(relation, true);
+  perform {schema}.citus_check_capture(relation, is_watch => true);
 
   select * into class from pg_class c where c.oid = relation;
   if not found then
@@ -120,6 +120,7 @@ create or replace function {schema}.watch_find(relation regclass, name text, typ
         then parse_ident(name) in (array[w.schema_name, w.table_name], array[w.table_name])
       else relation = {schema}.relation_named(w.schema_name, w.table_name)
     end
+  -- A watch that still has its triggers wins.
   order by t.id is null limit 1
 $$;
 
@@ -159,7 +160,8 @@ begin
   perform {schema}.check_watch_template(relation, key, 'key');
   perform {schema}.check_watch_template(relation, tenant, 'tenant');
 
-  -- A watch that exists keeps its id.
+  -- A watch that exists keeps its id. If only its triggers are left, `capture_id` recognizes their
+  -- function by its call of `record` with this type.
   select
       coalesce(
         {schema}.watch_find(relation, null, watch_of_table.type),
@@ -170,7 +172,6 @@ begin
     from pg_class c
     join pg_namespace n on n.oid = c.relnamespace
     where c.oid = relation;
-
 
   w.type := type;
   w.subject := subject;
@@ -201,6 +202,7 @@ declare
   unwatched text;
 begin
   perform {schema}.check_watched(relation);
+  -- The type must be one that the application may record. The prefix `postrider.` is reserved.
   if left(watch_row.type, 10) = 'postrider.'
       or not exists (select from {schema}.event_type t where t.type = watch_row.type) then
     perform {schema}.check_undeclared(type, null);
@@ -212,6 +214,7 @@ begin
   w.tombstones := coalesce(tombstones,
     (select stored.tombstones from {schema}.watch stored where stored.id = w.id), false);
 
+  -- The columns that a template uses, but whose change causes no event.
   select string_agg(b, ', ') into unwatched from unnest(w.bound) b
     where b <> all (w.columns || {schema}.watch_key(relation));
   if w.tombstones and unwatched is not null then

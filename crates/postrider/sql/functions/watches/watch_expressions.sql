@@ -53,7 +53,7 @@ create or replace function {schema}.watch_all_columns(relation regclass) returns
     order by a.attnum)
 $$;
 
--- Returns the `id` of a column's base type, resolving domains. The type `is_own` if it or its
+-- Returns the `id` of a column's base type, resolving domains. `is_own` says that the type or its
 -- elements may be user-defined.
 create or replace function {schema}.watch_type(
   relation regclass, name text, out id oid, out is_own boolean, out is_array boolean)
@@ -77,8 +77,10 @@ create or replace function {schema}.watch_type(
   where b.kind <> 'd'
 $$;
 
--- Returns the expression that turns a column into JSON. It checks the type as it runs, because the
--- name may since have passed to a column of a user-defined type. Their OIDs begin at 16384.
+-- Returns the expression that turns a column into JSON. For a built-in type, the expression checks
+-- the type again as it runs, because the column may since have got a user-defined one, whose OID is
+-- 16384 or more. `coalesce(x, null)` makes `pg_typeof` see a domain's base type. `num_nulls(x) = 0`
+-- is used because `is not null` would test each field of a composite value.
 create or replace function {schema}.watch_value(relation regclass, name text, row_name text)
   returns text language sql stable as $$
   select format(
@@ -90,7 +92,8 @@ create or replace function {schema}.watch_value(relation regclass, name text, ro
         'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)::text[]) end'
       else 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end'
     end,
-    row_name, name)
+    row_name, -- %1
+    name)     -- %2
   from {schema}.watch_type(relation, name) t
 $$;
 

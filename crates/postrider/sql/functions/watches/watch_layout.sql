@@ -31,9 +31,10 @@ create or replace function {schema}.watch_keep_layout(watch_id integer, relation
     = (excluded.table_oid, excluded.numbers, excluded.names, excluded.types)
 $$;
 
--- Returns whether the column numbers of a kept layout are still valid. A restore closes the gaps
--- that dropped columns have left, and may by chance give the table its former OID. Such a table has
--- fewer columns than the last kept number, or a column where the layout has a gap.
+-- Returns whether the column numbers of the stored layout, `kept`, still apply to the table's
+-- present one, `live`. A restore closes the gaps that dropped columns have left, and may by chance
+-- give the table its former OID. Such a table has fewer columns than the highest number in `kept`,
+-- or a column where `kept` has a gap.
 create or replace function {schema}.has_same_numbers(
   kept {schema}.watch_layout, live {schema}.watch_layout) returns boolean
   language plpgsql stable as $$
@@ -69,10 +70,11 @@ begin
         where array_position(live.names, k.name) <> k.place) then
     numbers := live.numbers;
 
-    -- A column with another name may also be one that replaced the watched column before the dump.
-    -- Its values must not get into the events of a watch that lists its columns. So another name
-    -- counts as a rename only if the column has changed since the restore created the table, whose
-    -- transaction is the `xmin` of the system column `ctid`.
+    -- A column with another name may be a renamed one, or one that replaced the watched column
+    -- before the dump. The values of a replacement must not get into the events of a watch that
+    -- lists its columns. So another name counts as a rename only if the column has changed since
+    -- the restore. Its row in `pg_attribute` then has another `xmin` than that of the system column
+    -- `ctid`, which dates from the table's creation.
     if exists (
         select from {schema}.watch w
         where w.id = watch_numbers.watch_id and w.timer is null and w.all_columns is not true) then
@@ -87,6 +89,8 @@ begin
   end if;
 
   return (
+    -- `numbers` is null if no branch has applied. If it is longer than `kept.names`, `unnest` pads
+    -- those with nulls.
     select jsonb_object_agg(k.name, k.number)
     from unnest(kept.names, numbers) k(name, number)
     where k.name is not null and k.number = any(live.numbers));
@@ -95,7 +99,8 @@ $$;
 
 -- Returns the statements with which a trigger function begins. They end the call for an update of
 -- no watched column, and raise an error if the function was made for columns that have changed
--- since. The trigger function catches that error, and regenerates itself.
+-- since. The trigger function catches that error, and regenerates itself. `names` maps the columns'
+-- labels to their current names; see `watch_body.sql`.
 create or replace function {schema}.watch_opening(w {schema}.watch, relation regclass, names jsonb)
   returns text language plpgsql stable as $$
 declare

@@ -9,15 +9,17 @@
 -- A piece waits only for the lock on its first row, when it has locked no other. It ends before the
 -- next row that another transaction has locked.
 --
--- The position is a row of `watch_snapshot`. Its `after_key` is the primary key of the last row
--- read. Its `last_value` is the highest value that the key's first column had at the start, where
--- the snapshot ends.
+-- The position is a row of `watch_snapshot`, passed around as `s`. Its `after_key` is the primary
+-- key of the last row read. Its `last_value` is the highest value that the key's first column had
+-- at the start, where the snapshot ends.
 --
 -- The snapshot of a timer sets the rows' jobs instead of recording events.
 
--- Returns the columns of a table's primary key. `compares` is a format string that compares the
--- column with a value, such as `new.id::bigint operator(pg_catalog.%s) %s::bigint`. It names the
--- schema of the index's operator, since an extension's operator is not on the search path.
+-- Returns the columns of a table's primary key, with quoted names. `compares` is a format string
+-- that compares the column of the row `new` with a value, such as
+-- `new.id::bigint operator(pg_catalog.%s) %s::bigint`. Its two arguments are the operator and the
+-- value. It names the schema of the index's operator, since an extension's operator is not on the
+-- search path.
 create or replace function {schema}.snapshot_key(relation regclass)
   returns table (place bigint, name text, compares text) language sql stable as $$
   select k.place, quote_ident(a.attname),
@@ -65,7 +67,8 @@ begin
     from {schema}.snapshot_key(relation) k;
 
   -- A row comparison can name only one operator, so each key column gets a range of its own:
-  -- `(a, b) > (1, 2)` becomes `a > 1`, and `a = 1 and b > 2`. All end at the last value.
+  -- `(a, b) > (1, 2)` becomes the ranges `a > 1` and `a = 1 and b > 2`. Each also requires
+  -- `a <= last_value`. The first piece has no `after_key`, and only that condition.
   prefix := format(compares[1], '<=', quote_nullable(s.last_value));
   for place in 1..coalesce(cardinality(s.after_key), 0) loop
     ranges := ranges
@@ -73,7 +76,7 @@ begin
     prefix := prefix || ' and ' || format(compares[place], '=', quote_literal(s.after_key[place]));
   end loop;
 
-  -- Reads the first keys of each range, and keeps the first of them all.
+  -- Reads the lowest $1 keys of each range, and keeps the lowest $1 of them all.
   execute (
     select format(
       'select to_jsonb(array(select array[%s] from (select * from (%s) k order by %s limit $1) k))',
@@ -123,10 +126,11 @@ begin
 end
 $$;
 
--- Opens a cursor that locks each row of `keys` as it is fetched, and then waits for the lock on the
--- first row. `data` is null for a row that is locked or gone. It is also null for any row but the
--- first that has a value of 64 kB or more, so that no other row stays locked while that is read.
--- Unless `whole` is set, `data` omits the column values.
+-- Opens a cursor that locks each row of `keys` as it is fetched, and skips those that others have
+-- locked. Only the first row is waited for, before this function returns. The cursor's `data` is
+-- null for a row that is locked or gone. It is also null for any row but the first that has a value
+-- of 64 kB or more, so that no other row stays locked while that value is read. Unless `whole` is
+-- set, `data` omits the column values.
 create or replace function {schema}.snapshot_cursor(
   w {schema}.watch, relation regclass, names jsonb, keys jsonb, whole boolean, out rows refcursor)
   language plpgsql as $$
@@ -139,6 +143,8 @@ declare
       string_agg(format(k.compares, '=', format('(k.position ->> %s)', k.place - 1)), ' and '))
     from {schema}.snapshot_key(relation) k);
 
+  -- Further arguments for `greatest`: the size of each value that the event carries. Null if it
+  -- carries none.
   sizes text := (
     select string_agg(format(', pg_column_size(new.%I)', n.value), '')
     from jsonb_each_text(names) n
@@ -156,6 +162,7 @@ begin
       %s skip locked) r on true',
     event.subject, event.key, event.tenant, sizes, event.data, locked_row) using keys;
 
+  -- Locks the first row of `keys`, this time without `skip locked`.
   execute format('select from (select $1 -> 0) k(position), lateral (select %s) r', locked_row)
     using keys;
 end
@@ -183,6 +190,8 @@ begin
 
   for place in 1..rows_max loop
     fetch rows into one;
+    -- The cursor has a row for each key, so it runs out only at the end of the snapshot. Null data
+    -- ends just this piece; see `snapshot_cursor`.
     s.finished_at := case when not found then clock_timestamp() end;
     exit when one.data is null;
     if not {schema}.is_short(one.data) and {schema}.watch_is_large(one.data) then
@@ -262,6 +271,7 @@ begin
       'Add it: a snapshot reads along that key.');
   end if;
 
+  -- Starts over. The snapshot will end at the highest value that the key's first column has now.
   execute format('select format(''%%s'', t.%I) from %s t order by t.%1$I desc limit 1', key[1],
     relation) into s.last_value;
   select definition, null, 0 into s.definition, s.after_key, s.rows;
@@ -317,7 +327,7 @@ begin
     begin
       perform {schema}.check_snapshot_room(w.type, '{}');
       s := {schema}.snapshot_rows(w, relation, names, s,
-        greatest(least(rows_max, within_limits, within_time), 1), rows_max > 0);
+        greatest(least(rows_max, within_limits, within_time), 1), rows_max > 0); -- rows_max, whole
       exit;
     exception
       -- A row that moves to another partition causes a serialization failure.

@@ -1,11 +1,13 @@
 -- The state of each watch: the one check behind lists, alerts and the doctor.
 
--- Returns the most serious fault of a watch, or nulls. `names` is the result of `watch_names`, and
--- `relation` that of `watch_table`. `Fault` in `src/model/capture.rs` explains each fault.
+-- Returns the most serious fault of a watch, or nulls. `relation` is the result of `watch_table`.
+-- `names`, from `watch_names`, maps each column's *label*, the name that events use for it, to its
+-- current name. `Fault` in `src/model/capture.rs` explains each fault.
 create or replace function {schema}.watch_fault(
   w {schema}.watch, relation regclass, names jsonb, out fault text, out detail text)
   language plpgsql stable as $$
 declare
+  -- The current names of the watched columns, of all that the watch reads, and of all in the table.
   watched text[] := array(
     select names ->> c from unnest({schema}.watch_columns(w, relation, names)) c where names ? c);
   read_columns text[] := array(select n.value from jsonb_each_text(names) n);
@@ -24,7 +26,7 @@ begin
   select * into fault, detail
   from {schema}.trigger_fault(relation, {schema}.watch_function(w.id) || '()', 60);
 
-  -- Each candidate has a detail only if its fault applies.
+  -- The other faults, the most serious first. Each has a detail only if it applies.
   if fault is null then
     select f.fault, f.detail into fault, detail
     from (values
@@ -48,6 +50,8 @@ begin
             and {schema}.timer_time_expression(w, relation, names, 'new') is null
         ) c(label))),
 
+      -- A BEFORE trigger may change a column that an update does not name, which `named_only`
+      -- misses.
       (2, 'changed_first', case when w.named_only and w.all_columns is not true
         then {schema}.watch_changers(relation) end),
 
@@ -57,6 +61,7 @@ begin
         from unnest(present) p
         where (w.all_columns or names ? p) and p <> all (read_columns))),
 
+      -- A column of a template may be null by now.
       (4, 'nullable', (
         select string_agg(distinct a.attname::text, ', ')
         from unnest({schema}.watch_parts(concat(w.subject, w.key, w.tenant))) p(name)
@@ -73,8 +78,9 @@ begin
         from unnest(w.columns) c
         where w.all_columns is not true and not names ? c)),
 
-      -- An older release did not store whether all columns were meant. They probably were if the
-      -- watch has the table's first columns in their order, and then the later ones are untracked.
+      -- `all_columns` is null if an older release has made the watch. All columns were probably
+      -- meant if it lists the table's first columns in their order. The later ones are then
+      -- untracked.
       (7, 'not_followed',
         case when w.all_columns is null and watched = present[1:cardinality(watched)]
           then nullif(array_to_string(present[cardinality(watched) + 1:], ', '), '') end)
@@ -92,8 +98,9 @@ create or replace function {schema}.watch_misses_changes(w {schema}.watch, names
   from {schema}.watch_fault(w, {schema}.watch_table(w.id), names) f
 $$;
 
--- Returns each watch's table, its columns and its fault. A table that was replaced is reported by
--- its name. `renamed` has the old and the new name of each renamed column.
+-- Returns each watch's table, its columns and its fault. If the table was replaced or has lost its
+-- triggers, `relation` is the table that has the stored name now. `renamed` has a text `OLD NEW`
+-- for each renamed column.
 create or replace function {schema}.watch_states()
   returns table (id integer, relation regclass, full_name text, columns text[], renamed text[],
     fault text, detail text)

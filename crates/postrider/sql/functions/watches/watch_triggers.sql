@@ -85,6 +85,7 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
 
   -- The triggers stay the same if exactly the wanted ones exist, for the same columns.
   change as (
+    -- In this full join, a null `t.place` is a trigger too many, and a null `i.id` a missing one.
     select bool_and(t.place is not null and i.id is not null)
       and exists (
         select from {schema}.watch stored
@@ -98,6 +99,7 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
   statements as (
     select
       array[
+        -- `w` was just built from the table, so each column's label is its current name.
         {schema}.watch_make(w, relation, (select jsonb_object_agg(b, b) from unnest(w.bound) b)),
         format('revoke all on function %s from public', function),
         format('alter function %s owner to %I', function, owner)] as of_function,
@@ -131,6 +133,7 @@ begin
   for wanted in
     select * from {schema}.triggers_of(function) g
     where coalesce(firing -> format('%s %s', g.tgrelid, g.tgtype), firing -> 'others') = 'true'
+    -- A partitioned table comes before its partitions.
     order by g.tgparentid <> 0
   loop
     -- The statement for a partitioned table has covered its partitions.
@@ -167,7 +170,8 @@ $$;
 create or replace function {schema}.watch_put(w {schema}.watch, relation regclass) returns void
   language plpgsql as $$
 begin
-  -- An unfinished snapshot starts over if the triggers were faulty or off.
+  -- An unfinished snapshot starts over if the triggers were faulty or off, which a null
+  -- `definition` tells `snapshot_position`. The `case` spares finished snapshots the check.
   update {schema}.watch_snapshot s set definition = null
     from {schema}.watch stored
     where s.watch_id = w.id and stored.id = w.id
@@ -181,9 +185,9 @@ begin
   perform {schema}.replace_triggers({schema}.watch_function(w.id) || '()',
     {schema}.watch_statements(w, relation));
 
-  -- Store the present names of all renamed tables, because another table may now use an old name.
-  -- A watch whose table was replaced keeps the name, and with it its fault, until the new table is
-  -- watched too.
+  -- Stores the present names of all renamed tables, because another table may now use an old name.
+  -- A watch whose table was replaced keeps the stored name, and with it the fault `replaced`, until
+  -- `w` is a watch of the new table for the same type.
   update {schema}.watch renamed set schema_name = n.nspname, table_name = c.relname
     from {schema}.watch stored
     cross join lateral {schema}.watch_table(stored.id) t(id)
@@ -214,7 +218,7 @@ declare
   holder record;
 begin
   -- Autovacuum, which has no user, yields only to a session that has waited for `deadlock_timeout`.
-  -- So while it has the table, the next try waits 200 ms longer than that.
+  -- So while autovacuum has locked the table, the next try waits for that timeout plus 200 ms.
   perform set_config('lock_timeout',
       case
         when exists (

@@ -12,9 +12,13 @@
 -- `postrider-timer` has the time for which it was set. The unique key *remembers* that time too,
 -- because it outlasts the job's history.
 --
--- The row's lock makes its writers take turns. A writer then changes the job, so a claim comes
--- either after its commit, or first. In the second case the job is left alone, and the writer sets
--- a new one. `tests/it/worlds/timer.world` tries each order.
+-- The row's lock makes its writers take turns. A writer locks the job too, so an engine claims the
+-- job either after the writer's commit, or before the writer's lock. A job that was claimed first
+-- is left alone, and the writer sets a new one. `tests/it/worlds/timer.world` tries each order.
+--
+-- A key that has come with a moved tenant is stored under a *portable* hash, because a kind has
+-- another id in each database. That hash is made from the name that the kind had first, which is
+-- `former_names[1]` after a rename.
 
 -- Returns the name of a timer's job kind.
 create or replace function {schema}.timer_kind_name(w {schema}.watch) returns text
@@ -90,8 +94,8 @@ create or replace function {schema}.timer_is_near(
     or row_time > remembered - tolerance and row_time < remembered + tolerance) is true
 $$;
 
--- Returns until when a unique key remembers its row's time. `timer_bounds` relies on 30 days, and
--- one more is a margin.
+-- Returns until when a unique key remembers its row's time: the 30 days on which `timer_bounds`
+-- relies, and one more as a margin.
 create or replace function {schema}.timer_kept_until(row_time timestamptz, due timestamptz)
   returns timestamptz language sql stable as $$
   select greatest(row_time, due) + interval '31 days'
@@ -115,6 +119,8 @@ begin
   on conflict on constraint unique_key_pkey do update
     set (timer_time, kept_until, tenant_hash)
       = (excluded.timer_time, excluded.kept_until, excluded.tenant_hash)
+    -- Writes only what is news: another time or tenant, a first `kept_until`, or a later one for a
+    -- job that is not due yet.
     where (u.timer_time, u.tenant_hash) is distinct from (excluded.timer_time, excluded.tenant_hash)
       or u.kept_until is null
       or due > now() and u.kept_until < excluded.kept_until;
@@ -162,8 +168,9 @@ begin
 end
 $$;
 
--- Cancels the waiting jobs among `ids`, and returns their number. `words` become their error, also
--- in place of that of an earlier attempt. Their unique keys forget their times, which had no run.
+-- Cancels the waiting jobs among `ids`, and returns their number. `words` become their error, and
+-- replace that of an earlier attempt. Their unique keys forget their times, since no job has run
+-- for those.
 create or replace function {schema}.cancel_waiting_jobs(
   ids bigint[], why {schema}.end_reason, words text) returns integer language plpgsql as $$
 declare
@@ -191,8 +198,9 @@ declare
   is_moving boolean := {schema}.tenant_is_moving(followed ->> 'tenant');
   was_waiting boolean;
 begin
-  -- The transaction's snapshot may be too old to show the row's job. Inserting its unique key then
-  -- raises a serialization failure. Otherwise the inserted key is deleted again.
+  -- The transaction's snapshot may be too old to show the row's unique key. To find out, this
+  -- inserts a placeholder with the job id 0, which raises a serialization failure if a hidden key
+  -- exists. Otherwise the placeholder is deleted again.
   if ids is null and current_setting('transaction_isolation') <> 'read committed' then
     insert into {schema}.unique_key (hash, job_id, enqueued_at, looked_at)
       values (own_hash, 0, now(), now()) on conflict do nothing;
@@ -208,7 +216,8 @@ begin
 
   was_waiting := {schema}.cancel_waiting_jobs(ids, 'obsolete', reason) > 0;
 
-  -- A row that leaves with its tenant keeps its remembered time, for the other database.
+  -- Forgets the time, unless `cancel_waiting_jobs` has done so. A row that leaves with its tenant
+  -- keeps its remembered time, for the other database.
   if ids is not null and not was_waiting and not is_moving then
     update {schema}.unique_key u set timer_time = null, kept_until = null
       where u.hash = own_hash and u.timer_time is not null;
@@ -248,14 +257,21 @@ begin
   lock table only {schema}.job in row exclusive mode;
   new_id := nextval('{schema_in_literal}.job_id_seq');
 
-  -- With a `unique_for` of zero, the new job takes the unique key over from any other.
+  -- `claim_unique_job` returns the row's waiting job as a duplicate, if it has one. With a
+  -- `unique_for` of zero nothing is a duplicate, so the new job takes the unique key over from any
+  -- other.
   if {schema}.claim_unique_job(kind.id, coalesce(kind.former_names[1], kind.name),
       {schema}.timer_identity(followed), new_id, '{pending}',
-      case when not only_one then interval '0' end, at, true, followed ->> 'tenant')
+      case when not only_one then interval '0' end, -- unique_for
+      at,
+      true, -- will_change
+      followed ->> 'tenant')
       is not null then
     return false;
   end if;
 
+  -- The part gives the CTE `added`. A timer's job never goes to a shared lane, so `is_batched` of
+  -- `lane_of` is false.
   with {add_jobs(
     source => (select) one_row,
     id => new_id,
@@ -283,7 +299,8 @@ end
 $$;
 
 -- Wakes the engines for a job that is due now. As in `enqueue`, it notifies only if a relay is
--- asleep. Jobs that are due later are found by polling.
+-- asleep, which is when the shared lock cannot be had. Jobs that are due later are found by
+-- polling.
 create or replace function {schema}.timer_wake() returns void language plpgsql as $$
 begin
   if current_setting('postrider.wake', true) is distinct from 'off'
@@ -298,7 +315,8 @@ $$;
 -- so it takes few statements.
 --
 -- A job that has used attempts is not moved, nor one with another key or tenant, which may decide
--- its lane. Another time gets a new idempotency key, because a snoozed job may have used the old.
+-- its lane. A job that moves to another time gets a new idempotency key, because it may have used
+-- its old one before a snooze.
 create or replace function {schema}.timer_move(kind_name text, followed jsonb, due timestamptz)
   returns boolean language plpgsql as $$
 declare
@@ -347,9 +365,10 @@ begin
 end
 $$;
 
--- Replaces a row's waiting jobs with one that is `due` then. A row without a waiting job gets one
--- only if it `needs_job`. Unless its time `is_new`, the jobs for its earlier times are spared, so
--- that their retries go on.
+-- Replaces a row's waiting jobs with one that is due at `due`. A row without a waiting job gets one
+-- only if `needs_job` is set. With `is_new`, as after a change of the row's time, all waiting jobs
+-- are replaced. Otherwise those for the row's earlier times are spared, so that their retries go
+-- on.
 create or replace function {schema}.timer_replace(
   kind {schema}.subscription, followed jsonb, due timestamptz, needs_job boolean, is_new boolean)
   returns void language plpgsql as $$
@@ -357,8 +376,8 @@ declare
   ids bigint[];
   earlier_ids bigint[] := '{}';
 begin
-  -- A running job may fail meanwhile, and then waits for its retry. The insert is refused beside
-  -- it, and the next turn of the loop cancels it.
+  -- A running job may fail meanwhile, and is then a waiting job again. `timer_insert` then returns
+  -- false, and the next turn of the loop cancels that job.
   loop
     ids := {schema}.timer_job_ids(kind, followed);
     if ids is not null and not is_new then
@@ -379,6 +398,7 @@ begin
     if not needs_job then
       return;
     end if;
+    -- The new job must be the row's `only_one`, unless earlier jobs were spared.
     exit when {schema}.timer_insert(kind, followed, due, earlier_ids = '{}');
   end loop;
 
@@ -417,7 +437,7 @@ create or replace function {schema}.timer_adjust(
 begin
   if {schema}.timer_needs_adjusting(job_id, followed, due) then
     if not {schema}.timer_move(kind.name collate "default", followed, due) then
-      perform {schema}.timer_replace(kind, followed, due, false, true);
+      perform {schema}.timer_replace(kind, followed, due, false, true); -- needs_job, is_new
     end if;
   end if;
   perform {schema}.timer_remember(kind, followed, due, job_id);
@@ -465,20 +485,23 @@ begin
     served_by := {schema}.timer_served_by(kind, case when had_time then former else followed end);
   end if;
 
-  -- A delete or a null makes a timer forget a row's time. So a first time that is remembered is a
-  -- copy: its row was restored or has moved here, or a new column replaces the timer's.
+  -- A timer forgets a row's time when the row is deleted or its time becomes null. So if a row's
+  -- first time is remembered, the row is a copy: it was restored or has moved here, or a new column
+  -- replaces the timer's. It keeps the job that it has or has had.
   if not had_time and served_by is not null then
     perform {schema}.timer_adjust(kind, followed, due, served_by);
     return;
+  -- A new time whose deadline has passed is treated like no time.
   elsif is_new_time and {schema}.timer_has_expired(followed) then
     due := null;
   end if;
 
-  -- A time that stays the same needs a job only if a snapshot has yet to give it one.
+  -- A new time needs a job. An unchanged one does only if it is still to come and has none, as when
+  -- the timer's snapshot has not reached the row yet.
   needs_job := is_new_time or served_by is null and due > clock_timestamp();
 
-  -- The former job goes if the row needs none any more, or has another primary key. In the second
-  -- case a waiting job is set again under the new key.
+  -- The former job is cancelled if the row needs none any more, or has another primary key. With
+  -- another key, a job that was waiting is set again under that key.
   if former is not null and (due is null or former -> 'ids' <> followed -> 'ids') then
     needs_job := {schema}.timer_cancel(kind, former,
       case

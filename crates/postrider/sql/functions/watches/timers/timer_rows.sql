@@ -5,11 +5,11 @@
 -- time has passed. A row that has another time is owed a job, except where the timer's *bounds* in
 -- `watch_snapshot` say otherwise:
 --
---   since            earlier times had passed before the timer tracked them
---   forgotten_from,  the times in this range may have had runs that no key remembers. It reaches at
---   forgotten_until  least to those that passed 30 days ago.
---   memory_form      the `timer_memory_form` when a snapshot last finished. While that differs or
---                    is missing, every time that has fallen due counts as forgotten.
+--   since            times before this are owed no job: they had passed before they were tracked
+--   forgotten_from,  times in this range are owed none either, because they may have had runs that
+--   forgotten_until  no key remembers. The range reaches at least to the times of 30 days ago.
+--   memory_form      the `timer_memory_form` when a snapshot last finished. While it is missing or
+--                    outdated, every time that has fallen due counts as forgotten.
 --
 -- So in doubt a run is left out, and never repeated.
 
@@ -24,6 +24,7 @@ create or replace function {schema}.timer_memory_form(w {schema}.watch, relation
     'time_type', format_type(
       ({schema}.watch_type(relation, {schema}.watch_names(w, relation) ->> w.columns[1])).id, null),
     'key', array(
+      -- In key order, each column's rank in table order and its type, such as `1 plain`.
       select rank() over (order by a.attnum) || ' '
         || case when t.id = any('{int2,int4,int8,text,varchar}'::regtype[]) then 'plain'
           else format_type(t.id, null) end
@@ -48,7 +49,7 @@ create or replace function {schema}.timer_bounds(
   w {schema}.watch, relation regclass, out bounds {schema}.watch_snapshot)
   language plpgsql stable as $$
 declare
-  -- The latest time that has passed together with its job's due time.
+  -- The latest time of a row for which both that time and the job's due time have passed.
   passed timestamptz := now() - {schema}.timer_lag(w);
   form jsonb := {schema}.timer_memory_form(w, relation);
 begin
@@ -73,8 +74,8 @@ end
 $$;
 
 -- Returns whether two times could be one clock time in two zones. Zones are less than 27 hours
--- apart, and differ by multiples of 15 minutes, which are 900 seconds. A second is allowed for
--- rounding.
+-- apart, and differ by multiples of 15 minutes, which are 900 seconds. `(d + 1) % 900 < 2` says
+-- that the distance `d` is within a second of such a multiple, which allows for rounding.
 create or replace function {schema}.timer_is_zones_apart(
   remembered timestamptz, row_time timestamptz)
   returns boolean language sql stable as $$
@@ -96,6 +97,7 @@ create or replace function {schema}.timer_judge(
 declare
   row_time timestamptz := followed ->> 'time';
   has_time boolean := {schema}.timer_due_at(followed, {schema}.timer_shift(w)) is not null;
+  -- When the tenant moved here. It is `-infinity` for a tenant that has never moved.
   arrival timestamptz := {schema}.tenant_arrival(followed ->> 'tenant');
   identity jsonb := {schema}.timer_identity(followed);
   -- A new type can round a time, and a new zone moves it by hours.
@@ -193,7 +195,7 @@ begin
       perform {schema}.timer_cancel(kind, description, 'its row has changed');
     elsif judged.verdict = 'missing'
         or not {schema}.timer_move(kind.name collate "default", description, due) then
-      perform {schema}.timer_replace(kind, description, due, true, true);
+      perform {schema}.timer_replace(kind, description, due, true, true); -- needs_job, is_new
     end if;
   end loop;
 end
@@ -212,8 +214,9 @@ $$;
 -- Returns the *orphans* among the jobs `ids`: those whose rows are gone, or have got another job in
 -- their place under a changed primary key. Jobs of a tenant that is moving or has left are spared.
 --
--- A job's arguments find its row. One that has had an attempt keeps its arguments when a column of
--- the key is renamed, and is spared if they no longer fit.
+-- A job's row is looked up by the job's arguments, which are the row's primary key. A job that has
+-- had an attempt keeps its arguments when a column of the key is renamed. It is spared if they lack
+-- a column of the key.
 create or replace function {schema}.timer_orphans(
   w {schema}.watch, relation regclass, ids bigint[], out orphans bigint[])
   language plpgsql stable as $$
@@ -233,6 +236,9 @@ begin
 
   -- The subquery in `coalesce` is null if the row is gone. Otherwise it tells whether the job is
   -- untried, and the row's unique key names only other jobs.
+  --
+  -- %1 is Postrider's schema, %2 the table, %3 the condition that finds the row of the job `j`, and
+  -- %4 the texts of that row's key. $1 is `ids`, and $2 has the labels of the key's columns.
   execute format($query$
     select array(
       select j.id from %1$s.job j
@@ -277,6 +283,8 @@ begin
     return;
   end if;
 
+  -- `last` stays null if fewer than 2,000 jobs are left. `ids` are the timer's jobs among them that
+  -- are pending and not due yet.
   select case when count(*) = 2000 then max(j.id) end,
       array_agg(j.id) filter (
         where j.subscription_id = kind_id and j.headers ? 'postrider-timer'
@@ -335,6 +343,8 @@ begin
     from tree
     join pg_class c on c.oid = tree.id and c.relkind = 'r';
 
+  -- %1 describes all rows. %2 and %3 select those with the highest keys, and %4 and %5 the random
+  -- ones.
   query := format(
     '(%1$s order by %2$s limit %3$s) union (%1$s tablesample system (%4$s) limit %5$s)',
     described,
@@ -383,6 +393,9 @@ begin
     select from {schema}.watch_snapshot s where s.watch_id = w.id and s.memory_form is not null);
   sample := {schema}.timer_sample(w, relation, least(rows_max, 100000));
 
+  -- %1 is Postrider's schema, and %2 the query of the sample. $1 is the kind, $2 the timer, $3 its
+  -- bounds and $4 its shift. `v.fault` is null for a row that agrees with its job. `offset 0` keeps
+  -- the planner from repeating a subquery's expression wherever its column is used.
   execute format($query$
     select count(*), count(*) filter (where v.fault = 'missing'),
       count(*) filter (where v.fault = 'missing' and %1$s.timer_due_at(r.followed, $4) <= now()),

@@ -1,9 +1,11 @@
 -- Generates the trigger function of a timer, which hands the old and the new row to `timer_follow`.
 --
 -- Like the function of any watch, it calls no code of the table's owner, survives renames, and does
--- not fail a write. `timer_jobs.sql` explains the *description* of a row that it builds.
+-- not fail a write. `timer_jobs.sql` explains the *description* of a row that it builds, and
+-- `watch_expressions.sql` the parameters `names` and `row_name`.
 
--- Returns the expression for a row's time, or null if the table has no such column any more.
+-- Returns the expression for a row's time, or null if the timer's column is gone or no longer has a
+-- type for times.
 create or replace function {schema}.timer_time_expression(
   w {schema}.watch, relation regclass, names jsonb, row_name text)
   returns text language plpgsql stable as $$
@@ -25,10 +27,10 @@ begin
     -- `least`.
     when type = any('{timestamp,date}'::regtype[]) then format(
       '%1$s.instant_of(%2$s_smaller(%3$s::%2$s, ''9999-01-01'')::timestamp, %4$L)',
-      {schema_literal},
-      case type when 'date'::regtype then 'date' else 'timestamp' end,
-      value,
-      w.timer ->> 'time_zone')
+      {schema_literal},                                                -- %1
+      case type when 'date'::regtype then 'date' else 'timestamp' end, -- %2
+      value,                                                           -- %3
+      w.timer ->> 'time_zone')                                         -- %4
   end;
 end
 $$;
@@ -41,6 +43,7 @@ create or replace function {schema}.timer_expression(
   returns text language plpgsql stable as $$
 declare
   primary_key record := {schema}.watch_key_labels(relation, names);
+  -- A timer stores the template of its jobs' key in `subject`.
   key text := {schema}.watch_template(w.subject, primary_key.names, row_name);
   tenant text := {schema}.watch_template(w.tenant, primary_key.names, row_name);
   row_time text := {schema}.timer_time_expression(w, relation, names, row_name);
@@ -195,10 +198,11 @@ $$;
 -- Applies a change that a trigger reports to the row's job. `former` and `followed` describe the
 -- row before and after it.
 --
--- A timer's triggers fire first, but can still report changes out of order: another trigger of one
--- row may change a second row of the same statement, whose own, earlier change is reported later.
--- So a setting keeps the deepest trigger level that has reported in this transaction, and a report
--- from a shallower level reads its row from the table again.
+-- A timer's triggers fire first, but can still report changes out of order. Say that one statement
+-- changes the rows A and B, and another trigger of A changes B again. That second change of B is
+-- reported before the first, from a deeper trigger level. So a setting keeps the deepest level that
+-- has reported in this transaction, and a report from a shallower level reads its row from the
+-- table again.
 create or replace function {schema}.timer_follow(
   kind_name text, watch_id integer, shift interval, former jsonb, followed jsonb) returns void
   language plpgsql set enable_seqscan = off set jit = off as $$
@@ -214,7 +218,8 @@ begin
     followed := {schema}.timer_reread(watch_id, coalesce(followed, former) -> 'ids', followed);
   end if;
 
-  -- The job stays as it is, until a snapshot looks at the mended table.
+  -- The table lacks the timer's column or a primary key. The job stays as it is, until a snapshot
+  -- looks at the mended table.
   if followed ? 'is_unreadable' then
     return;
   end if;

@@ -5,7 +5,8 @@
 --
 --   type     is `timer:KIND`
 --   columns  are the timer's column, and then those of its templates
---   subject  is the template of its jobs' key, and `key` the same unless that is the default
+--   subject  is the template of its jobs' key
+--   key      is that template too if the caller gave one, and null for the default
 --   timer    has `shift_ms`, `time_zone`, `include_past` and perhaps `expires_after_ms`
 --
 -- `timer_triggers.sql` generates the trigger function, which changes jobs through `timer_jobs.sql`.
@@ -85,7 +86,7 @@ begin
 
   w := {schema}.watch_of_table(relation, 'timer:' || {schema}.current_name(kind), template,
     time_column || {schema}.watch_parts(template) || {schema}.watch_parts(coalesce(tenant, '')),
-    'none', key, tenant, false);
+    'none', key, tenant, named_only => false);
 
   if found_kind.id is null or {schema}.is_own(kind) then
     perform {schema}.refuse_kind(kind, null);
@@ -116,7 +117,8 @@ begin
     'include_past', coalesce(include_past, false),
     'expires_after_ms', nullif(expires_after_ms, 0)));
 
-  -- A kind has one timer, which keeps its id even if it gets another table.
+  -- A kind has one timer, which keeps its id even if it gets another table. If only its triggers
+  -- are left, `capture_id` recognizes their function by its call of `timer_follow` with this kind.
   w.id := coalesce(
     (select stored.id from {schema}.watch stored where stored.type = w.type),
     {schema}.capture_id('watch', relation, format('timer_follow(%L,', {schema}.timer_kind_name(w)),
@@ -125,8 +127,9 @@ begin
 end
 $$;
 
--- Starts a timer's snapshot over. The rows whose times had not passed by `since` are then owed a
--- job, as well as those that were owed one before. `timer_rows.sql` explains the columns.
+-- Starts a timer's snapshot over, by clearing its `definition`. The rows whose times had not passed
+-- by `since` are then owed a job, as well as those that were owed one before. `timer_rows.sql`
+-- explains the columns.
 create or replace function {schema}.timer_restart(watch_id integer, since timestamptz) returns void
   language sql as $$
   insert into {schema}.watch_snapshot as s (watch_id, since, forgotten_from, memory_form)
@@ -165,6 +168,7 @@ begin
       then now() - {schema}.timer_lag(w) else bounds.since end,
     forgotten_until = bounds.forgotten_until,
     -- Under another primary key, the rows of the same table no longer find their remembered times.
+    -- A null `memory_form` says so.
     memory_form = case when has_other_table or not has_other_key then s.memory_form end
   where s.watch_id = w.id;
 end
@@ -200,7 +204,7 @@ begin
   if not has_same_table
       and (stored.schema_name, stored.table_name) <> (w.schema_name, w.table_name) then
     perform {schema}.timer_cancel_all({schema}.timer_kind_name(w), 'its timer has changed', now(),
-      null);
+      jobs_max => null);
   end if;
 
   return case when stored.id is null then 'created' else 'changed' end;
@@ -276,8 +280,8 @@ begin
         include_past, expires_after);
       result := {schema}.timer_put(w, relation);
 
-      -- Locks the whole table, so that the snapshot never waits for a row. A transaction that has
-      -- locked one could next wait for the table, which would be a deadlock.
+      -- Locks the whole table, so that the snapshot never waits for a row. Another transaction that
+      -- has locked a row could next wait for the table, which would be a deadlock.
       must_cover := existing_rows and not exists (
         select from {schema}.watch_snapshot s
         where s.watch_id = w.id and s.finished_at is not null);
@@ -338,7 +342,7 @@ declare
     false);
 begin
   if cancel_jobs then
-    perform {schema}.timer_clear(kind, null);
+    perform {schema}.timer_clear(kind, jobs_max => null);
   end if;
   return existed;
 end

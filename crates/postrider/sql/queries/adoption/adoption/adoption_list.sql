@@ -61,6 +61,7 @@ fanned_out as materialized (
   from sampled s
   cross join lateral (
     select array(
+      -- A job of a batched subscription may be stored in its batch's row.
       select case
         when u.subscription_id in (
           select k.id from {schema}.subscription k where k.batch_max is not null)
@@ -126,6 +127,7 @@ jobs as (
 judged as materialized (
   select s.adoption, s.type, s.tenant,
     case
+      -- `f.seq` is null for an event that is not fanned out yet.
       when j.has_failed
         or (f.seq is null or j.is_open) and s.occurred_at < {now} - interval '1 minute'
         then 'late'

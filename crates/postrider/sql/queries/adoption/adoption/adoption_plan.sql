@@ -18,7 +18,9 @@ select p.*,
         count(*) filter (
           where strpos(p.mapping ->> 'id', '{' || a.attname || '}') > 0
             and a.atttypid = any('{int2,int4,int8,numeric}'::regtype[])) > 0
-        -- They have no time with at least three decimals.
+        -- Their time is not precise enough to tell databases apart: it has no timestamp column with
+        -- at least three decimals. `atttypmod` is the number of decimals, or -1 for the default of
+        -- six.
         and count(*) filter (
           where strpos(p.mapping ->> 'time', '{' || a.attname || '}') > 0
             and a.atttypid = any('{timestamp,timestamptz}'::regtype[])

@@ -5,7 +5,9 @@
 --   :event_type  text
 --
 -- Index: watch_snapshot_pkey. Always one row.
-with found as materialized (
+with
+-- The watch. `snapshot_watch` raises an error if there is none.
+found as materialized (
   select w.id
   from {schema}.snapshot_watch(:table::text::regclass, :event_type) w
 ),

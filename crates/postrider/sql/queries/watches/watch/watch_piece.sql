@@ -1,6 +1,6 @@
--- Records the next piece of a snapshot. Only the last commit waits for the disk, so that rows are
--- not locked meanwhile. A crash can undo a piece only together with its position, and before any of
--- its events was delivered.
+-- Records the next piece of a snapshot. Only the commit of the last piece waits for the disk,
+-- because a piece's rows would stay locked during that wait. A crash can undo a piece only together
+-- with its position, and before any of its events was delivered.
 --
 -- Parameters:
 --   :table       text
