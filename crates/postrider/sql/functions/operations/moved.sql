@@ -70,6 +70,7 @@ create or replace function {schema}.highest_referred(sequence name) returns bigi
       -- A tenant's move draws places from this sequence that are no job's id.
       (select max(j.place) from {schema}.job j where j.event_seq is null),
       (select max(s.job_id) from {schema}.job_step s),
+      -- `job_id > 0` is always true. It is the predicate of the index group_member_of_job.
       (select max(m.job_id) from {schema}.group_member m where m.job_id > 0),
       (select max(a.job_id) from {schema}.job_attempt a),
       (select max(id) from {schema}.fanout f, unnest(f.job_ids) id))
@@ -141,7 +142,8 @@ begin
     return;
   end if;
 
-  -- `execute` plans the query with its time, so that it locks only the newest partitions.
+  -- `%1$s` is the schema, and `$1` the time a day ago. `execute` plans the query with that value,
+  -- so that it locks only the newest partitions.
   return query execute format($query$
     with last_move as (
       select distinct on (m.tenant_hash) m.* from %1$s.tenant_move m
@@ -173,12 +175,12 @@ $$;
 --   'tenant_left'        a tenant that has moved away still writes here
 --   'public'             every role may call functions that run with their owner's rights
 --
--- `citus_faults` adds its own.
+-- `citus_faults` adds the faults of a Citus cluster.
 create or replace function {schema}.move_faults() returns table (fault text, name text)
   language sql security definer
   set search_path = pg_catalog, pg_temp set jit = off set lock_timeout = '1s' as $$
   select 'sequence', c.relname::text
-  from {schema}.sequences_behind(2) s
+  from {schema}.sequences_behind(days_max => 2) s
   join pg_class c on c.oid = s.sequence
 
   union all
@@ -228,15 +230,15 @@ create or replace function {schema}.repair_move() returns setof text
   language plpgsql set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
 declare
   -- The quick check reads two days. Only if it finds something are all rows read.
-  is_behind boolean := exists (select from {schema}.sequences_behind(2));
+  is_behind boolean := exists (select from {schema}.sequences_behind(days_max => 2));
 begin
   if is_behind then
     return query
       select format('advanced the sequence %s to %s', s.sequence, setval(s.sequence, s.highest))
-      from {schema}.sequences_behind(null) s;
+      from {schema}.sequences_behind(days_max => null) s;
 
-    -- Forgets which ids of the queues were handled, because the sequence of an empty queue is not
-    -- advanced and will return those ids again.
+    -- Forgets which ids of `wait_feed`, `wait_call` and `group_call` were handled. If such a table
+    -- is empty, its sequence is not advanced, and will return those ids again.
     delete from {schema}.scan_position;
 
     -- Advances the inbox's first day, because events older than the retention may have been applied

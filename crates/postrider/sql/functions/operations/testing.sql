@@ -77,9 +77,9 @@ begin
       bucket_full_at = bucket_full_at - span,
       held_until = held_until - span;
 
-  -- The deadlines of waits move back only as far as the present. One in the past would not wait for
-  -- the fan-out of the events that were recorded since. Those that reach the present keep their
-  -- order, a microsecond apart, because that order decides a race.
+  -- The deadlines of waits move back only as far as the present. With a deadline in the past, a
+  -- wait would end without the events recorded since then that still await their fan-out. Deadlines
+  -- that reach the present keep their order, a microsecond apart, because it decides a race.
   update {schema}.job_step s
     set due_at = greatest(s.due_at - span, clock.at + ranked.place * interval '1 microsecond')
     from clock_timestamp() clock(at),

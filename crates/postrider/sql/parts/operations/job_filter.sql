@@ -69,7 +69,8 @@ and (:subject is null
     from {schema}.job_step awaiting
     where awaiting.job_id = {job}.id and {waits_for_subject(step => awaiting, subject => :subject)}
     limit 1))
--- Only a child has a `place` in its group.
+-- Only a child has a `place` in its group. `job_id > 0` is the predicate of the index
+-- group_member_of_job, and `is true` keeps the planner from using group_member_in_order instead.
 and (:no_children is not true
   or (
     select true

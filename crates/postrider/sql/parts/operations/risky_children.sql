@@ -20,6 +20,7 @@
    select member.job_id, member.ended_as
    from {schema}.group_member member
    where member.group_id = (
+     -- A step's subject is the name of the group of its children.
      select family.id from {schema}.job_group family
      where family.tenant = step.tenant and family.name = step.subject)
    limit 1000) member

@@ -19,7 +19,7 @@ texts as (
   group by 1, 2
 ),
 
--- Those groups, merged by their pattern. `line` is null unless a group has only one.
+-- Those groups, merged by their pattern. `line` is null if a merged group has several first lines.
 similar_errors as (
   select t.subscription_id, sum(t.jobs)::bigint as jobs, max(t.job_id) as job_id,
     (array_agg(t.error order by t.job_id desc))[1] as error,

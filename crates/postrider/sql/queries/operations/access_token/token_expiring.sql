@@ -1,5 +1,5 @@
--- Lists the tokens that were used within the last week and expire within two weeks, or have expired
--- since. Tokens that last a day or less, such as those of people who sign in, are left out, because
+-- Lists the tokens that were used within the last week and have expired, or will expire within two
+-- weeks. Tokens that last a day or less, such as those of people who sign in, are left out, because
 -- they are meant to expire soon.
 --
 -- Scans the few tokens. No row: no token needs replacing.

@@ -14,7 +14,8 @@ with recursive
 -- Each subscription's newest failed job. Walks the index backwards, from one subscription's
 -- newest job to that of the subscription before it.
 newest as (
-  -- The start is no job. Its id is just above that of the one subscription, or of all.
+  -- The first row only starts the walk. Its `subscription_id` is just above that of
+  -- `:subscription`, or else above all ids.
   select 0 as nth,
     coalesce(
       (
@@ -41,7 +42,8 @@ newest as (
 
 select s.name as subscription, counted.jobs, n.id as job_id, n.last_error as error,
   n.finished_at > {now} - interval '1 hour' as is_recent,
-  -- Both subqueries compare with a range, so that only the index job_failed has their order.
+  -- Both subqueries use `between` instead of `=`, so that only the index job_failed has their
+  -- order.
   exists (
     select
     from (

@@ -1,5 +1,6 @@
--- Lists the subscriptions and kinds with held jobs, which differ from their records. A job is left
--- out if it only needs a workflow version that a running worker has.
+-- Lists the subscriptions and kinds with held jobs. A job is held when a run differs from its
+-- earlier ones; see `functions/steps/step_record.sql`. A job is left out if it only needs a
+-- workflow version that a running worker has.
 --
 -- Parameters:
 --   :count_max  bigint   the most held jobs to read

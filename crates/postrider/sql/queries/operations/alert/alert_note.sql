@@ -15,7 +15,8 @@ with found as materialized (
   order by f.cause, f.about
 ),
 
--- Raises an alert for each new problem, and refreshes those of the others.
+-- Raises an alert for each new problem, and refreshes the alerts of the others. A refresh advances
+-- only `seen_at`, so the two times are equal only in a new alert.
 seen as (
   insert into {schema}.alert as a (cause, about, details, raised_at, seen_at)
   select f.cause, f.about, f.details, f.at, f.at

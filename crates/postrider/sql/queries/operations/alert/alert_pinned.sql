@@ -15,8 +15,8 @@ expiry as materialized (
 
 select count(*) as events
 from (
-  -- The expired events in the default partition. Its others came before their own partition
-  -- existed.
+  -- The expired events in the default partition. The other events there are not pinned: they
+  -- were recorded before their day had a partition.
   select from in_default e join expiry x using (type) where e.occurred_at < x.before
 
   union all

@@ -31,6 +31,7 @@ active as materialized (
 ),
 
 -- The subscriptions with a due job that no process handles and no client has pulled lately.
+-- `subscription_handled` gives `handled`.
 unhandled as materialized (
   select s.*, head.due_at
   from active s
@@ -49,7 +50,7 @@ unhandled as materialized (
     order by j.due_at limit 1
   ) head
   where s.id not in (select h.id from handled h)
-    -- A pull has a session whose `version` is `pull`, and whose name has that of the subscription.
+    -- A pull's session has the `version` `pull`, and is named `pull SUBSCRIPTION`.
     and 'pull ' || s.name not in (
       select distinct o.name
       from {schema}.session o
@@ -58,7 +59,8 @@ unhandled as materialized (
     )
 ),
 
--- The sessions that are live or ended recently, which tell when a handler last ran.
+-- The sessions that are live or ended recently, which tell when a handler last ran. Of the pull
+-- sessions, only a worker's main one counts, whose `worker_id` is its own id.
 recent as materialized (
   select o.id, o.name, o.host, o.version, o.sinks, o.unopened_sinks,
     least(o.ended_at, o.expires_at) as ran_until
@@ -111,7 +113,7 @@ stalled as (
         order by l.held_at limit 1000
       ) l
       where l.held_job_id is not null
-        -- A job that a step has suspended has recovered from its failure.
+        -- No step has suspended the job. If one has, the job has recovered from its failure.
         and (
           select true
           from {schema}.job_step x
@@ -195,6 +197,7 @@ select t.stall, t.name, t.sink, t.job_id, t.error,
       then (
         select (extract(epoch from (select at from moment) - max(o.ran_until)) * 1000)::bigint
         from {schema}.subscription s, recent o
+        -- The fan-out of webhooks is handled by the processes that register `webhook.delivery`.
         where s.name = case t.sink when 'webhook' then 'webhook.delivery' else t.name end
           and s.deleted_at is null
           and case

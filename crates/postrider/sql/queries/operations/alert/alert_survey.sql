@@ -9,7 +9,8 @@
 -- positions. The other tables are small. Always one row.
 with {subscription_handled},
 
--- A job that is not due may be failing. One that is due matters only if nobody handles it.
+-- The jobs that may be stalled. A job that is not due may be failing. One that is due matters only
+-- if its subscription is not in `handled`, which `subscription_handled` gives.
 waiting_job as (
   select
   from {schema}.subscription s

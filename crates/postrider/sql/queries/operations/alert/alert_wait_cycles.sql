@@ -1,8 +1,8 @@
 -- Lists the cycles of parents that wait for each other for ever. Each parent in a cycle has a child
 -- or a later descendant that is in an ordered lane behind the next parent.
 --
--- Of each group of children, it looks only at the awaited member. Once the others have ended, that
--- is one that cannot run.
+-- Of each group of children, it looks only at `awaited_job_id`, a member that was unfinished at the
+-- group's last check. Once all children that can run have ended, that member is one that cannot.
 --
 -- Parameters:
 --   :limit  bigint  the maximum number of cycles
@@ -38,6 +38,7 @@ waits as materialized (
     limit 1) ahead on true
   where step.finished_at is null
     -- The parent has no other open sleep or wait, which could win a race against the children.
+    -- `is true` keeps the planner from choosing a partial index of `job_step`.
     and (
       select true
       from {schema}.job_step other

@@ -5,8 +5,8 @@
 --   closed, open  the unfinished groups whose jobs all ended over a minute ago
 --
 -- It examines the oldest 1,000 closed groups, and as many open ones. Of either sort, it reads the
--- members of 20 groups whose awaited job has ended. `is_partial` says that these limits were
--- reached.
+-- members of 20 groups whose awaited job has ended. That job is the member that was unfinished at
+-- the group's last check. `is_partial` says that these limits were reached.
 --
 -- Parameters:
 --   :includes_unwoken   boolean  whether to include the waits and closed groups without a
@@ -16,13 +16,15 @@
 -- Indexes: job_group_closed, job_group_unfinished, and the primary keys of the other tables. Always
 -- one row.
 with
--- The groups that have a wake-up. Not needed if `unfinished` scans all groups.
+-- The groups that have a wake-up, which names either the group or one of its jobs. Empty with
+-- `:includes_unwoken`, because `unfinished` then reads the groups directly.
 woken as materialized (
   select distinct coalesce(c.group_id, m.group_id) as id
-  from {schema}.next_group_calls(1001, 0) c
+  from {schema}.next_group_calls(rows_max => 1001, after => 0) c
   left join lateral (
     select m.group_id
     from {schema}.group_member m
+    -- `job_id > 0` is the predicate of the index group_member_of_job.
     where m.job_id = c.job_id and m.job_id > 0
     limit 20
   ) m on true

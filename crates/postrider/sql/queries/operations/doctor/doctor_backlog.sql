@@ -3,7 +3,8 @@
 -- Parameters:
 --   :count_max  bigint  where a count stops; it is one higher if there are more
 --
--- Indexes: owed_pkey from the watermark; fanout_failure is small. Always one row.
+-- Indexes: owed_pkey from `watermark`, which `watermark_checkpoint` gives; fanout_failure is small.
+-- Always one row.
 with {watermark_checkpoint},
 
 owed as materialized (
@@ -26,7 +27,8 @@ select (select count(*) from owed) as owed,
     select count(*)
     from (
       select from {schema}.fanout_failure x
-      -- Leaves out the events of a held tenant, as `tenant_held_events` finds them.
+      -- Leaves out the events of a held tenant, which have an infinite `retry_at` although they are
+      -- not behind another failure.
       where x.poisoned_at is null and (x.is_behind or x.retry_at is distinct from 'infinity')
       limit :count_max + 1
     ) counted

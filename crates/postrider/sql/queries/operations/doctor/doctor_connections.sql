@@ -4,7 +4,7 @@
 -- Parameters:
 --   :name_prefix  text  what Postrider's application names begin with
 --
--- Always one row.
+-- Always one row. `most`, `role_most` and `database_most` are the limits; null means none.
 select current_setting('max_connections')::bigint
     - current_setting('superuser_reserved_connections')::bigint
     - case
@@ -45,6 +45,7 @@ cross join (
   from pg_roles r, pg_database d
   where r.rolname = current_user and d.datname = current_database()
 ) limits
--- The type of another role's process may be hidden. A client's has a database and a role.
+-- Counts only clients. If `backend_type` is hidden, as it may be for another role, a process counts
+-- as a client if it has a database and a role.
 where coalesce(a.backend_type = 'client backend', a.datid is not null and a.usesysid is not null)
 group by limits.role, limits.role_most, limits.database_most, limits.use_reserved

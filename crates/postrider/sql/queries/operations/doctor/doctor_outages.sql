@@ -1,7 +1,5 @@
 -- Lists the subscriptions whose sink is unreachable, with the error and a lower bound on the
 -- outage's duration. The most recently tried jobs are due last, so a few index entries suffice.
--- Until an alert is raised, the scan goes back only an hour, because an old snapshot keeps the
--- entries of all finished jobs.
 --
 -- Parameters:
 --   :limit         bigint
@@ -20,6 +18,9 @@ cross join lateral (
   where j.subscription_id = s.id
     and j.priority = p.priority
     and j.state = 'pending'
+    -- The scan goes back only an hour, because an old snapshot keeps the entries of all finished
+    -- jobs. It has no lower bound once the outage has an alert, whose cause is `failing_endpoint`
+    -- for a sink too.
     and j.due_at >= coalesce(
       (
         select '-infinity'::timestamptz

@@ -1,5 +1,5 @@
 -- Reads, for each partitioned table, how many days ahead it has partitions and how many rows are in
--- its default partition. Events that a retryable or suspended job pins are not counted.
+-- its default partition. Events that a discarded or suspended job pins are not counted.
 --
 -- Parameters:
 --   :count_max  bigint  where a count stops; it is one higher if there are more

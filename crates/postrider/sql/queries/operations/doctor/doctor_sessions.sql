@@ -1,5 +1,6 @@
 -- Lists the sessions that are live, are overdue, have ended but still have leases, or were lost
--- within the last hour. Each state has its own limit of 1,000, so that none hides another.
+-- within the last hour. Their `state` is `lives`, `late`, `holds` and `lost`, in that order. Each
+-- state has its own limit of 1,000, so that none hides another.
 --
 -- Indexes: session_live, lease_of_session. Ended sessions are kept for two weeks and are few.
 with known as (

@@ -1,4 +1,5 @@
--- Lists the newest jobs that have completed although a step failed unseen.
+-- Lists the newest jobs that have completed although a step failed *unseen*: the handler never
+-- looked at the failure.
 --
 -- Parameters:
 --   :jobs_max  bigint  the most jobs to examine

@@ -10,5 +10,7 @@ set attempts = 0,
   retry_at = {now},
   poisoned_at = null,
   is_behind = false
+-- Leaves out the events of a held tenant, which have an infinite `retry_at` although they are not
+-- behind another failure.
 where x.seq = :seq and (x.is_behind or x.retry_at is distinct from 'infinity')
 returning x.seq

@@ -8,6 +8,8 @@
 -- No row: the event is neither failing nor poisoned, or belongs to a held tenant.
 with gone as (
   delete from {schema}.fanout_failure x
+  -- Leaves out the events of a held tenant, which have an infinite `retry_at` although they are not
+  -- behind another failure.
   where x.seq = :seq and (x.is_behind or x.retry_at is distinct from 'infinity')
   returning x.seq, x.occurred_at
 )

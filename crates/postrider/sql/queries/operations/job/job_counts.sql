@@ -15,6 +15,8 @@
 -- Indexes: job_next, job_discarded_of_subscription, job_failed, the primary key of job_history.
 --
 -- One row per state.
+--
+-- `lease_running` gives `leased` and `running`, and `job_countable` gives `by_index`.
 with {lease_running(ids_max => :count_max)},
 
 {job_countable(leased => leased, ids_max => :count_max)},
@@ -71,8 +73,8 @@ started as materialized (
   where r.subscription_id in (select id from wanted)
 ),
 
--- The pending jobs that are due, counted from the index alone. That has the running jobs too, which
--- are subtracted.
+-- The pending jobs that are due, counted from job_next alone. That index has the running jobs too,
+-- which are subtracted.
 indexed as materialized (
   select count(*) - (select due from started) as jobs
   from (
@@ -144,7 +146,7 @@ from (
     select from wanted s
     cross join lateral (
       select from {schema}.job_discarded h
-      -- Compares with a range, so that only job_discarded_of_subscription has this order.
+      -- Uses `between` instead of `=`, so that only job_discarded_of_subscription has this order.
       where h.subscription_id between s.id and s.id and h.state = 'discarded'
       order by h.subscription_id, h.id
       limit (select :count_max + 1)) h

@@ -1,5 +1,5 @@
 -- Groups the errors of the newest jobs that match a filter. `job_filter` declares the parameters,
--- and `job_list` names the indexes.
+-- and `job_list` gives `page` and names the indexes.
 --
 -- No row: none of the jobs has an error.
 with {job_list},

@@ -1,5 +1,5 @@
 -- Lists a page of the jobs that match a filter, newest first. `job_filter` declares the parameters,
--- and `job_list` names the indexes.
+-- and `job_list` gives `page` and names the indexes.
 --
 -- No row: no job matches.
 with {job_list}

@@ -19,7 +19,8 @@
 -- No row for a job of which a payload, step or log is too large, not JSON, or gone.
 select j.id, j.arguments, e.data, coalesce(e.headers, j.headers) as headers,
 
-  -- The documents of its waits, steps and log.
+  -- The documents of its waits, steps and log. The row of `job_step` without a name is no step: its
+  -- `output` is the job's progress.
   array(
     select s.output -> 'data'
     from {schema}.job_step s
@@ -87,6 +88,7 @@ cross join lateral (
     bool_or(a.report ? 'forgotten_steps') as has_forgotten_steps,
     bool_or(a.outcome in ('retry', 'discarded') and a.report -> 'neighbours' is null)
       as has_unlisted_failure,
+    -- An unreachable sink snoozes the job with an error, and reports at most notes on steps.
     bool_or(a.outcome = 'snoozed' and a.error is not null
       and coalesce(a.report - 'steps' - 'passed_by' - 'unfinished', '{}') = '{}') as was_unreached,
     array_agg(distinct a.report -> 'neighbours') filter (where a.report ? 'neighbours') as calls

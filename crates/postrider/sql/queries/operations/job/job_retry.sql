@@ -8,6 +8,9 @@
 --
 -- No row: the job is erased, moved or in another state, its event is gone, or its subscription is
 -- deleted.
+--
+-- `retry_jobs` calls the job `h` and its subscription `s`, and gives `retried`. The subquery is
+-- false for an erased event, and null for one that is gone.
 with {retry_jobs(
   which => h.id = :id
     and s.deleted_at is null

@@ -7,6 +7,8 @@
 -- job.
 --
 -- No row for a job that is not pending.
+--
+-- `subscription_handled` gives `handled`, and `lease_running` gives `running`.
 with {subscription_handled},
 
 {lease_running},
@@ -56,7 +58,8 @@ select asked.id, {now} as now, j.due_at,
   nullif(key_lane.held_job_id, asked.id) as held_by,
   l.token_at,
 
-  -- The step that has suspended it, up to three other open waits, and the difference of a held job.
+  -- The step that has suspended it, up to three other open waits, and the difference from its
+  -- earlier runs for which it is held. The row of `job_step` without a name is the job's record.
   wait.name as step,
   wait.type as awaited_type,
   wait.due_at as deadline,
@@ -95,7 +98,7 @@ select asked.id, {now} as now, j.due_at,
         j.id)
   end as head
 from unnest(:ids::bigint[]) asked(id)
--- The row of a job in a batch has the id of another job.
+-- The id of the job's row. In a batch, that is the id of the batch's first job.
 cross join {schema}.unfinished_row_of(asked.id) its_row(id)
 cross join lateral (
   select *

@@ -22,7 +22,7 @@ page as (
   cross join lateral (
     select h.id, h.subscription_id, h.state, h.last_error
     from {schema}.job_discarded h
-    -- Compares with a range, so that only job_failed has this order.
+    -- Uses `between` instead of `=`, so that only job_failed has this order.
     where h.subscription_id between a.id and a.id and {has_failed(job => h)}
     order by h.subscription_id desc, h.id desc
     limit (select :jobs_max)) h

@@ -4,7 +4,7 @@
 -- Parameters:
 --   :role_kind  text  such as `engine`
 --
--- No row: nothing is missing.
+-- No row: nothing is missing. The part `privileges` gives `of_role`.
 with {privileges(role_kind => :role_kind)}
 
 select n.object,

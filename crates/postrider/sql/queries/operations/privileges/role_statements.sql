@@ -4,6 +4,8 @@
 -- Parameters:
 --   :role_kind  text  such as `engine` or `owner`
 --   :role       text  its name
+--
+-- The part `privileges` gives `of_role`. `nth` is the order of the statements.
 with {privileges(role_kind => :role_kind)}
 
 select s.statement
@@ -23,7 +25,8 @@ from (
   select 3, format('grant %s on %s to %I', n.privileges, n.object, :role::text)
   from of_role n
   union all
-  -- Each node of a Citus cluster has its own Postrider, but a role is created on all of them.
+  -- Each node of a Citus cluster has its own Postrider, but a role is created on all of them. So
+  -- propagation is off only after the role's statements, for the schema and the privileges.
   select c.nth, c.statement
   from pg_extension e,
     (values (1.5, 'set citus.enable_ddl_propagation = off'),

@@ -1,8 +1,8 @@
 -- Reads some of the jobs that `rehearsal_plain_jobs` has listed, with their whole payloads.
 --
 -- Parameters:
---   :ids      bigint[]
---   :row_ids  bigint[]
+--   :ids      bigint[]       the jobs; the other arrays are parallel
+--   :row_ids  bigint[]       of their rows in `job`, which the jobs of a batch share
 --   :seqs     bigint[]       of their events
 --   :times    timestamptz[]  of their events
 --

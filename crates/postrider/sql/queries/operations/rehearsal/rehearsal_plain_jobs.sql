@@ -9,6 +9,7 @@ select j.id as row_id, {jobs_in_row(row => j)}
 from (
   select *
   from {schema}.job n
+  -- A job without steps has no workflow versions.
   where n.subscription_id = :subscription_id and {schema}.versions_of_job(n.id) is null
   order by n.priority, n.due_at, n.id
   limit :jobs_max) j

@@ -9,6 +9,7 @@ with open as materialized (
   select s.*
   from {schema}.job_step s
   where s.job_id = :id and s.name <> ''
+    -- `is true` keeps the planner from choosing a partial index.
     and (s.finished_at is null and s.kind is distinct from 'failure') is true
 )
 

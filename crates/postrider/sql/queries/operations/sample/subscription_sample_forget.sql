@@ -13,6 +13,7 @@ with gone as (
       from {schema}.subscription_sample o
       where o.minutes = 90 and o.at < {now} - interval '168 hours'
       order by o.at limit :rows_max for update skip locked)
+    -- The samples of the subscriptions that were deleted recently enough to have any.
     || array(
       select o.ctid
       from {schema}.subscription d,

@@ -1,5 +1,6 @@
 -- A subscription's figures for the last `:steps` intervals of time, the current one included, in
 -- order. An unknown figure is null. `seconds` is the part of an interval that its counts cover.
+-- The counts are unknown if a sample `is_partial`: a release that counts nothing also ran jobs.
 --
 -- Parameters:
 --   :name      text    of the subscription
@@ -28,6 +29,7 @@ summed as materialized (
       select *
       from {schema}.subscription_sample s
       where s.subscription_id = any(array[0, a.id]) and s.at >= a.since offset 0) s
+  -- Ignores the marks of the intervals that ended before the subscription was created.
   where s.subscription_id <> 0 or date_bin(a.step, s.at, 'epoch') + a.step > a.created_at
   group by 1
 )

@@ -20,9 +20,9 @@ summed as materialized (
 )
 
 select s.name, c.completed / t.seconds as completed_per_s, c.failed / t.seconds as failed_per_s
--- A rate is taken over at least five seconds, also for a new subscription.
 from moment m, summed c
 join {schema}.subscription s on s.id = c.subscription_id,
+  -- A rate is taken over at least five seconds, also for a new subscription.
   lateral (select greatest(5, date_part('epoch', m.until - greatest(m.since, s.created_at))))
     t(seconds)
 where s.deleted_at is null

@@ -24,7 +24,7 @@ select not (:counts_owed
     and exists (
       select from {schema}.owed o
       where not exists (select from {schema}.fanout_failure f where f.seq = o.seq)))
-  -- After a relay's crash, an event is listed as failed before its first fan-out.
+  -- Nor does one in `fanout_failure`, where a relay's crash can leave an event without an error.
   and not (:counts_owed
     and exists (
       select from {schema}.fanout_failure f where f.last_error is null and not f.is_behind))

@@ -62,7 +62,8 @@ cross join lateral (
     select j.id
     from {schema}.job j
     where j.lane_id
-        = {schema}.lane_of(webhooks.id, webhooks.lane_by, e.tenant, candidate.key, false)
+        = {schema}.lane_of(
+          webhooks.id, webhooks.lane_by, e.tenant, candidate.key, is_batched => false)
       and j.event_seq = wanted.seq
       and j.key = candidate.key
     union all

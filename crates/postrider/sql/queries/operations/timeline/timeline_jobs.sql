@@ -8,6 +8,7 @@ select j.id, j.event_seq, j.tenant, j.key, j.created_at, j.finished_at, j.attemp
   v.shown, s.name,
   coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   case when v.shown not in ('scheduled', 'completed') then j.last_error end as error,
+  -- The row without a name is the job's record, and no step.
   (select true from {schema}.job_step x where x.job_id = j.id and x.name > '' limit 1) is true
     as has_steps,
   -- A timer's job is listed where it was first set, which may be long before it runs.

@@ -48,7 +48,8 @@ candidate as (
    order by h.replaced_at limit :candidates_max)
 ),
 
--- Each candidate's settings at that time, whether they match the event, and its newest job for it.
+-- Each candidate's settings at `:settings_at`, whether they match the event, and its newest job for
+-- the event. `is_later` says that the endpoint was created after that time.
 described as materialized (
   select c.id, n.url, delivery.job_id,
     config.globs, config.tenant, config.filter, config.disabled_reason,
@@ -90,7 +91,7 @@ described as materialized (
     cross join lateral (
       select j.id
       from {schema}.job j
-      where j.lane_id = {schema}.lane_of(k.id, k.lane_by, e.tenant, c.id::text, false)
+      where j.lane_id = {schema}.lane_of(k.id, k.lane_by, e.tenant, c.id::text, is_batched => false)
         and j.event_seq = :seq
         and j.key = c.id::text
       union all
@@ -99,12 +100,13 @@ described as materialized (
       where f.key = c.id::text
         and f.event_seq = :seq
         and f.subscription_id = k.id offset 0) j) delivery
+  -- Leaves out a candidate that has neither current settings nor replaced ones.
   where config.tenant is not null
 ),
 
 filtered as materialized (
   -- The event as the filters get it. Each filter gets a copy, so a large payload is cut down to
-  -- what they name.
+  -- the fields that the filters name.
   select {filter_document(
     event => e,
     data => case

@@ -1,6 +1,12 @@
 -- How events of a type were routed at an event's fan-out, or how they are routed now if that
 -- fan-out is still to come.
 --
+--   was_internal  the type was not external at the fan-out; `is_internal` says so of the present
+--   has_history   `routing_history` has every change since the fan-out
+--   is_unchanged  the routing version is still that of the fan-out
+--   had_webhooks  the subscription `webhook.fanout` existed then; null if it does not exist now
+--   has_relay     a live engine runs a relay
+--
 -- Parameters:
 --   :event_type       text
 --   :routing_version  bigint       of the fan-out, or null if there was none

@@ -1,4 +1,6 @@
 -- The subscriptions that exist or got a job for an event, with their settings at its fan-out.
+-- `is_later` says that a subscription was created after the fan-out, and `has_changed` that its
+-- settings have changed since.
 --
 -- Parameters:
 --   :seq              bigint       of the event

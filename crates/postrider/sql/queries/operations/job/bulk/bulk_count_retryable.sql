@@ -7,6 +7,8 @@
 -- job_history_batches, a range in each partition.
 --
 -- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
+--
+-- `selected_finished` gives `scanned`, the whole chunk, and `picked`, its selected jobs.
 with {selected_finished},
 
 retryable as materialized (

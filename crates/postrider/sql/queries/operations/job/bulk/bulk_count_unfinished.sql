@@ -3,6 +3,8 @@
 -- `job_selection` declares the parameters. Indexes: job_pkey and job_batches, a range of each.
 --
 -- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
+--
+-- `selected_unfinished` gives `scanned`, the whole chunk, and `picked`, its selected jobs.
 with {selected_unfinished}
 
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from picked) as changed

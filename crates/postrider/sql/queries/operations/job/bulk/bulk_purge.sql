@@ -6,6 +6,8 @@
 --
 -- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
 -- `locked_by_others` lists the jobs that were skipped.
+--
+-- `selected_finished` gives `scanned`, the whole chunk, and `picked`, its selected jobs.
 with {selected_finished},
 
 -- The unique keys that are kept beyond the end of these jobs.
@@ -26,7 +28,8 @@ locked as materialized (
   for no key update skip locked
 ),
 
--- Deletes the jobs that have rows of their own, which `bulk_split_completed` has given them.
+-- Deletes the jobs that have rows of their own, which `bulk_split_completed` has given them. The
+-- inner `except` gives the jobs whose key could not be locked, and those stay.
 changed as (
   delete from {schema}.job_history h
   where h.id = any(array(

@@ -8,8 +8,8 @@
 --   cancelled, scheduled           if no state is selected: the jobs in these states, because the
 --                                  operator may not expect a retry to take them
 --
--- It reads only the newest jobs. `is_partial` says that it has reached that limit, and `is_cut`
--- that it may therefore have missed an event, a parent or an order.
+-- It reads only the newest jobs. `is_partial` says that it has reached `:jobs_max`. `is_cut` says
+-- that an unread job may have a discard or cancel event, a parent, or a key with order.
 --
 -- `job_selection` declares the parameters. Indexes: job_discarded_of_subscription, the primary keys
 -- of job and job_discarded, a_step_is_stored_once, and those of `step_of_child`.
@@ -27,7 +27,7 @@ discarded as materialized (
   cross join lateral (
     select h.id, h.subscription_id, h.tenant, h.state, h.ended_because, h.last_error, h.created_at
     from {schema}.job_discarded h
-    -- Compares with a range, so that only job_discarded_of_subscription has this order.
+    -- Uses `between` instead of `=`, so that only job_discarded_of_subscription has this order.
     where h.subscription_id between u.id and u.id
       and h.state = 'discarded'
       and h.id > :after_id
@@ -73,6 +73,7 @@ selected as materialized (
 )
 
 select
+  -- The ids of these events are in the job's row of `job_step` that has no name.
   count((select x.discard_event_id from {schema}.job_step x where x.job_id = l.id and x.name = ''))
     as discard_events,
   count((select x.cancel_event_id from {schema}.job_step x where x.job_id = l.id and x.name = ''))

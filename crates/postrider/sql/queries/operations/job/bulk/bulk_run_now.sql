@@ -4,6 +4,8 @@
 --
 -- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
 -- `locked_by_others` lists the jobs that were skipped.
+--
+-- `selected_unfinished` gives `scanned`, the whole chunk, and `picked`, its selected jobs.
 with {selected_unfinished},
 
 -- Locks the jobs. Those that others have locked are skipped, because waiting could deadlock with a
@@ -31,6 +33,7 @@ woken as (
 )
 
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
+  -- A job in a batch is due already, so it does not count as skipped.
   array(
     select p.id
     from picked p

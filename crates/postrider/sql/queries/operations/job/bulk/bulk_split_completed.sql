@@ -5,6 +5,8 @@
 -- job_history_batches, a range in each partition.
 --
 -- Always one row, which means nothing.
+--
+-- `selected_finished` gives `picked`, the selected jobs.
 with {selected_finished}
 
 select {schema}.split_off_completed(array(select id from picked where is_batched))::text as nothing
