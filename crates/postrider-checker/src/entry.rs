@@ -131,7 +131,7 @@ pub struct Item {
     /// The key that orders, limits or coalesces its deliveries.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub key: String,
-    /// A number that grows in commit order within tenant and key, such as a row's version.
+    /// A number that grows in commit order within tenant and key, such as a row's revision.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position: Option<u64>,
     /// The recipients that must receive it.

@@ -20,7 +20,7 @@ pub enum Error {
     },
     /// A statement failed.
     Database(tokio_postgres::Error),
-    /// The server answered in a form that this version does not know.
+    /// The server answered in a form that this release does not know.
     Answer(String),
 }
 

@@ -90,7 +90,7 @@ pub(crate) enum Kind {
 }
 
 /// One observation of a delivery. A job or attempt of 0 is unknown.
-pub(crate) struct Run {
+pub(crate) struct Observation {
     pub(crate) item: Id,
     pub(crate) start: Micros,
     pub(crate) end: Micros,
@@ -104,7 +104,7 @@ pub(crate) struct Run {
     pub(crate) kind: Kind,
 }
 
-impl Run {
+impl Observation {
     pub(crate) fn delivery(&self) -> (Id, Name, Name) {
         (self.item, self.recipient, self.replay)
     }
@@ -133,9 +133,9 @@ type Actions = HashMap<Option<Id>, Vec<(Action, Name, Micros)>>;
 #[derive(Default)]
 pub(crate) struct Evidence {
     pub(crate) names: Names,
-    /// Sorted by item after [`Evidence::finish`], as are `runs`, `stored` and `logged`.
+    /// Sorted by item after [`Evidence::finish`], as are `observations`, `stored` and `logged`.
     pub(crate) produced: Vec<Produced>,
-    pub(crate) runs: Vec<Run>,
+    pub(crate) observations: Vec<Observation>,
     pub(crate) stored: Vec<Id>,
     pub(crate) logged: Vec<Id>,
     /// The period whose items `stored` lists in full.
@@ -152,7 +152,7 @@ pub(crate) struct Evidence {
     pub(crate) at_rest: Option<Micros>,
     outcomes: HashMap<Id, (Outcome, Micros)>,
     fault_ends: HashMap<u64, Micros>,
-    /// The indexes of runs that have not ended, by delivery, process and attempt.
+    /// The indexes of the observations that have not ended, by delivery, process and attempt.
     open: HashMap<Id, Vec<usize>>,
 }
 
@@ -174,12 +174,12 @@ impl Evidence {
                     *known = (outcome, at);
                 }
             }
-            Fact::Started(delivery) => self.add_run(Kind::Open, at, &by, &delivery),
-            Fact::Succeeded(delivery) => self.add_run(Kind::Succeeded, at, &by, &delivery),
-            Fact::Failed(delivery) => self.add_run(Kind::Failed, at, &by, &delivery),
-            Fact::Received(delivery) => self.add_run(Kind::Received, at, &by, &delivery),
-            Fact::Accepted(delivery) => self.add_run(Kind::Accepted, at, &by, &delivery),
-            Fact::Applied(delivery) => self.add_run(Kind::Applied, at, &by, &delivery),
+            Fact::Started(delivery) => self.add_observation(Kind::Open, at, &by, &delivery),
+            Fact::Succeeded(delivery) => self.add_observation(Kind::Succeeded, at, &by, &delivery),
+            Fact::Failed(delivery) => self.add_observation(Kind::Failed, at, &by, &delivery),
+            Fact::Received(delivery) => self.add_observation(Kind::Received, at, &by, &delivery),
+            Fact::Accepted(delivery) => self.add_observation(Kind::Accepted, at, &by, &delivery),
+            Fact::Applied(delivery) => self.add_observation(Kind::Applied, at, &by, &delivery),
             Fact::Operator { action, recipient, item } => {
                 let recipient = self.names.add_optional(recipient.as_deref());
                 self.actions
@@ -238,8 +238,8 @@ impl Evidence {
         });
     }
 
-    fn add_run(&mut self, kind: Kind, at: Micros, by: &str, delivery: &Delivery) {
-        let run = Run {
+    fn add_observation(&mut self, kind: Kind, at: Micros, by: &str, delivery: &Delivery) {
+        let seen = Observation {
             item: id(&delivery.item),
             start: at,
             end: at,
@@ -248,26 +248,26 @@ impl Evidence {
             replay: self.names.add_optional(delivery.replay.as_deref()),
             process: self.names.add(by),
             attempt: delivery.attempt.unwrap_or(0),
-            number: self.runs.len() as u32,
+            number: self.observations.len() as u32,
             kind,
         };
 
-        let key = id(&(run.delivery(), run.process, run.attempt));
+        let key = id(&(seen.delivery(), seen.process, seen.attempt));
         if kind == Kind::Open {
-            self.open.entry(key).or_default().push(self.runs.len());
+            self.open.entry(key).or_default().push(self.observations.len());
         } else if matches!(kind, Kind::Succeeded | Kind::Failed)
             && let Some(mut open) = self.open.remove(&key)
             && let Some(index) = open.pop()
         {
-            self.runs[index].kind = kind;
-            self.runs[index].end = at;
+            self.observations[index].kind = kind;
+            self.observations[index].end = at;
             if !open.is_empty() {
                 self.open.insert(key, open);
             }
             return;
         }
 
-        self.runs.push(run);
+        self.observations.push(seen);
     }
 
     /// Sorts the records and decides each item's fate. A fault's effects last `margin` longer.
@@ -276,7 +276,7 @@ impl Evidence {
             period.ended = self.fault_ends.get(&period.fault.id).copied().unwrap_or(TIME_MAX);
         }
 
-        self.runs.sort_unstable_by_key(|run| (run.delivery(), run.start, run.number));
+        self.observations.sort_unstable_by_key(|seen| (seen.delivery(), seen.start, seen.number));
         self.stored.sort_unstable();
         self.logged.sort_unstable();
         self.replayed.sort_unstable();
@@ -324,7 +324,7 @@ impl Evidence {
                 Fate::Unknown => {
                     self.is_stored(item.item)
                         || self.is_logged(item.item)
-                        || !self.runs_of(item.item).is_empty()
+                        || !self.observations_of(item.item).is_empty()
                 }
                 _ => false,
             };
@@ -344,9 +344,9 @@ impl Evidence {
         self.item(item).map_or(0, |item| item.at)
     }
 
-    pub(crate) fn runs_of(&self, item: Id) -> &[Run] {
-        let rest = &self.runs[self.runs.partition_point(|run| run.item < item)..];
-        &rest[..rest.iter().take_while(|run| run.item == item).count()]
+    pub(crate) fn observations_of(&self, item: Id) -> &[Observation] {
+        let rest = &self.observations[self.observations.partition_point(|seen| seen.item < item)..];
+        &rest[..rest.iter().take_while(|seen| seen.item == item).count()]
     }
 
     pub(crate) fn is_stored(&self, item: Id) -> bool {

@@ -67,7 +67,7 @@ impl Writer {
     }
 }
 
-/// The files of all processes that took part in a run.
+/// The files of all processes that took part in a test.
 #[derive(Clone, Debug)]
 pub struct History {
     paths: Vec<PathBuf>,

@@ -12,7 +12,7 @@ mod transactions;
 
 use std::time::Duration;
 
-use crate::evidence::{Evidence, NONE, Name, Run};
+use crate::evidence::{Evidence, NONE, Name, Observation};
 use crate::history::micros;
 use crate::id::Id;
 use crate::report::FINDINGS_MAX;
@@ -142,12 +142,18 @@ impl Judge<'_> {
         self.tally.flag(rule, Source::History, subject, summary);
     }
 
-    /// Whether a fault of at least this severity was in effect in a period. If `runs` are given, it
-    /// must be able to affect one of their processes.
-    fn had_fault(&self, least: Severity, from: Micros, to: Micros, runs: &[&Run]) -> bool {
+    /// Whether a fault of at least this severity was in effect in a period. If `observations` are
+    /// given, it must be able to affect one of their processes.
+    fn had_fault(
+        &self,
+        least: Severity,
+        from: Micros,
+        to: Micros,
+        observations: &[&Observation],
+    ) -> bool {
         let is_affected = |process: &str| {
-            runs.is_empty()
-                || runs.iter().any(|run| self.evidence.names.text(run.process) == process)
+            observations.is_empty()
+                || observations.iter().any(|seen| self.evidence.names.text(seen.process) == process)
         };
         self.evidence.faults.iter().any(|period| {
             period.began <= to + self.skew

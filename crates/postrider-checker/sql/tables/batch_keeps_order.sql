@@ -27,9 +27,9 @@ with busy as materialized (
 )
 select j.event_seq, j.id, case
   when j.other_token = j.lease_token then case
-    when not m.may_have_runs then
+    when not m.may_have_series then
       format('job %s is running together with job %s of its key', j.id, j.other) end
-  when m.may_have_runs and j.has_sink and (j.other_token is null or o.session_id = l.session_id)
+  when m.may_have_series and j.has_sink and (j.other_token is null or o.session_id = l.session_id)
     then null
   when j.other_token is not null then
     format('jobs %s and %s of one key are running under two leases', j.other, j.id)
@@ -38,5 +38,5 @@ select j.event_seq, j.id, case
 from pairs j
 left join {schema}.lease l on l.token = j.lease_token
 left join {schema}.lease o on o.token = j.other_token
-cross join lateral (select (j.is_pipelined or j.age < age(l.xmin)) is true as may_have_runs) m
+cross join lateral (select (j.is_pipelined or j.age < age(l.xmin)) is true as may_have_series) m
 where j.state = 'running'

@@ -1,4 +1,4 @@
--- Claims find a lane's jobs only if it has a turn or a call, or gets a turn when a lease ends.
+-- Claims find a lane's jobs only if it has a turn or a wake-up, or gets a turn when a lease ends.
 select null::bigint, j.id, case when l.turn_at is null and l.held is null and c.lane_id is null then
   format('job %s of %s waits in a lane that will never be served', j.id, s.name) end
 from (

@@ -1,21 +1,21 @@
 //! The rules about what arrived: phantoms, duplicates, repeats and stale results.
 
 use super::{Judge, Severity};
-use crate::evidence::{Fate, Kind, NONE, Run};
+use crate::evidence::{Fate, Kind, NONE, Observation};
 use crate::{Action, Rule};
 
 impl Judge<'_> {
     pub(super) fn check_arrivals(&mut self) {
         let evidence = self.evidence;
         let mut deliveries = 0;
-        for runs in evidence.runs.chunk_by(|a, b| a.delivery() == b.delivery()) {
+        for observations in evidence.observations.chunk_by(|a, b| a.delivery() == b.delivery()) {
             deliveries += 1;
             if !evidence.produced.is_empty() {
-                self.check_origin(&runs[0]);
+                self.check_origin(&observations[0]);
             }
-            self.check_duplicates(runs);
-            self.check_repeats(runs);
-            self.check_results(runs);
+            self.check_duplicates(observations);
+            self.check_repeats(observations);
+            self.check_results(observations);
         }
 
         if evidence.produced.is_empty() {
@@ -34,10 +34,10 @@ impl Judge<'_> {
         }
     }
 
-    fn check_origin(&mut self, run: &Run) {
+    fn check_origin(&mut self, seen: &Observation) {
         self.case(Rule::Phantom);
-        let summary = match self.evidence.item(run.item) {
-            None if self.evidence.is(run.recipient, |it| it.other_producers) => return,
+        let summary = match self.evidence.item(seen.item) {
+            None if self.evidence.is(seen.recipient, |it| it.other_producers) => return,
             None => "{to} received {0}, which no producer reported",
             Some(item) if item.fate == Fate::RolledBack => {
                 "{to} received {0}, which was rolled back"
@@ -45,20 +45,22 @@ impl Judge<'_> {
             Some(item) => {
                 let audience = &self.evidence.audiences[&item.audience];
                 let mut all = audience.to.iter().chain(&audience.maybe_to).peekable();
-                if run.replay != NONE || all.peek().is_none() || all.any(|&to| to == run.recipient)
+                if seen.replay != NONE
+                    || all.peek().is_none()
+                    || all.any(|&to| to == seen.recipient)
                 {
                     return;
                 }
                 "{to} received {0}, which was meant for other recipients"
             }
         };
-        self.flag(Rule::Phantom, &[run.item], run.recipient, summary);
+        self.flag(Rule::Phantom, &[seen.item], seen.recipient, summary);
     }
 
-    fn check_duplicates(&mut self, runs: &[Run]) {
-        let (item, recipient, _) = runs[0].delivery();
-        let applied = runs.iter().filter(|run| run.kind == Kind::Applied).count();
-        let with_job = || runs.iter().filter(|run| run.job != 0);
+    fn check_duplicates(&mut self, observations: &[Observation]) {
+        let (item, recipient, _) = observations[0].delivery();
+        let applied = observations.iter().filter(|seen| seen.kind == Kind::Applied).count();
+        let with_job = || observations.iter().filter(|seen| seen.job != 0);
         if applied > 0 || with_job().next().is_some() {
             self.case(Rule::Duplicate);
         }
@@ -77,24 +79,24 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether the database may have forgotten what happened to an item before this run.
-    fn was_rewound(&self, run: &Run) -> bool {
-        self.had_fault(Severity::Rewind, self.evidence.produced_at(run.item), run.start, &[])
+    /// Whether the database may have forgotten what happened to an item before this observation.
+    fn was_rewound(&self, seen: &Observation) -> bool {
+        self.had_fault(Severity::Rewind, self.evidence.produced_at(seen.item), seen.start, &[])
     }
 
-    fn check_repeats(&mut self, runs: &[Run]) {
-        let (item, recipient, replay) = runs[0].delivery();
+    fn check_repeats(&mut self, observations: &[Observation]) {
+        let (item, recipient, replay) = observations[0].delivery();
         if replay != NONE {
             self.case(Rule::Repeat);
-            if self.evidence.replayed.binary_search(&runs[0].delivery()).is_err()
-                && !self.had_action(Action::Replay, item, recipient, 0, runs[0].start)
+            if self.evidence.replayed.binary_search(&observations[0].delivery()).is_err()
+                && !self.had_action(Action::Replay, item, recipient, 0, observations[0].start)
             {
                 let summary = "{to} received {0} in a replay that nobody asked for";
                 self.flag(Rule::Repeat, &[item], recipient, summary);
             }
         }
 
-        let arrivals = || runs.iter().filter(|run| run.is_arrival());
+        let arrivals = || observations.iter().filter(|seen| seen.is_arrival());
         for (first, next) in arrivals().zip(arrivals().skip(1)) {
             self.case(Rule::Repeat);
             // A broker may have got the message at any time before it was read.
@@ -119,11 +121,15 @@ impl Judge<'_> {
 
     /// Checks that the attempt which completed a job is its last, because a completed job never
     /// runs again.
-    fn check_results(&mut self, runs: &[Run]) {
-        for accepted in runs.iter().filter(|run| run.kind == Kind::Accepted && run.attempt > 0) {
+    fn check_results(&mut self, observations: &[Observation]) {
+        for accepted in
+            observations.iter().filter(|seen| seen.kind == Kind::Accepted && seen.attempt > 0)
+        {
             self.case(Rule::Stale);
-            let later = runs.iter().find(|run| {
-                run.job == accepted.job && run.attempt > accepted.attempt && !self.was_rewound(run)
+            let later = observations.iter().find(|seen| {
+                seen.job == accepted.job
+                    && seen.attempt > accepted.attempt
+                    && !self.was_rewound(seen)
             });
             if let Some(later) = later.filter(|_| !self.was_rewound(accepted)) {
                 let summary = format!(

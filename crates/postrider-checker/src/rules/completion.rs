@@ -56,8 +56,9 @@ impl Judge<'_> {
 
     fn latest_coalesced(&self) -> Latest {
         let evidence = self.evidence;
-        let runs = evidence.runs.iter().filter(|run| run.is_success() && run.replay == NONE);
-        let delivered = runs.map(|run| (run.item, run.recipient, run.start));
+        let observations =
+            evidence.observations.iter().filter(|seen| seen.is_success() && seen.replay == NONE);
+        let delivered = observations.map(|seen| (seen.item, seen.recipient, seen.start));
         // An incomplete job stands for the items that it replaced, and is judged by itself.
         let incomplete = evidence.incomplete.keys().map(|&(item, to)| (item, to, TIME_MAX));
 
@@ -86,7 +87,7 @@ impl Judge<'_> {
 
         self.case(Rule::Lost);
         let is_known = evidence.is_stored(item.item)
-            || !evidence.runs_of(item.item).is_empty()
+            || !evidence.observations_of(item.item).is_empty()
             || self.had_action(Action::Remove, item.item, NONE, item.at, TIME_MAX);
         if !is_known {
             let summary = "{0} was committed, but the database has no event or job of that name";
@@ -104,8 +105,9 @@ impl Judge<'_> {
         latest: &Latest,
     ) -> bool {
         let evidence = self.evidence;
-        let all = evidence.runs_of(item.item);
-        let runs = || all.iter().filter(|run| (run.recipient, run.replay) == (to, replay));
+        let all = evidence.observations_of(item.item);
+        let observations =
+            || all.iter().filter(|seen| (seen.recipient, seen.replay) == (to, replay));
         let needs_effect = replay == NONE && evidence.is(to, |it| it.exactly_once);
         let is_replaced = replay == NONE
             && evidence.state(item.item, to).is_none()
@@ -113,7 +115,8 @@ impl Judge<'_> {
                 position >= item.position && at + self.skew >= item.at
             });
         let is_done = is_replaced
-            || runs().any(|run| run.kind == Kind::Applied || (run.is_success() && !needs_effect));
+            || observations()
+                .any(|seen| seen.kind == Kind::Applied || (seen.is_success() && !needs_effect));
 
         if !is_done && !self.came_to_rest(item) {
             return false;
@@ -124,7 +127,7 @@ impl Judge<'_> {
             return true;
         }
 
-        let has_failed = runs().any(|run| run.kind == Kind::Failed);
+        let has_failed = observations().any(|seen| seen.kind == Kind::Failed);
         let summary = match evidence.state(item.item, to) {
             Some("cancelled" | "skipped")
                 if !self.had_action(Action::Cancel, item.item, to, item.at, TIME_MAX) =>
@@ -142,7 +145,9 @@ impl Judge<'_> {
             }
             None if replay != NONE => "a replay to {to} left out {0}",
             None if needs_effect => "{0} was committed, but {to} never applied it",
-            None if runs().next().is_some() => "{0} was committed, but {to} never finished it",
+            None if observations().next().is_some() => {
+                "{0} was committed, but {to} never finished it"
+            }
             None => "{0} was committed, but never reached {to}",
         };
         self.flag(Rule::Lost, &[item.item], to, summary);

@@ -9,13 +9,13 @@ use std::ops::Bound::{Excluded, Unbounded};
 
 use super::order::Step;
 use super::{Judge, Severity};
-use crate::evidence::{Kind, Run};
+use crate::evidence::{Kind, Observation};
 use crate::history::TIME_MAX;
 use crate::{Action, Micros, Rule};
 
 /// What a recipient has seen of an item so far.
 struct Arrived<'a> {
-    last: &'a Run,
+    last: &'a Observation,
     was_always_refused: bool,
 }
 
@@ -28,9 +28,9 @@ impl Judge<'_> {
         let mut previous: Option<&Step<'_>> = None;
 
         for step in steps {
-            let run = step.run;
+            let seen = step.seen;
             let is_ahead = |other: &&Step<'_>| other.position > step.position;
-            if furthest.filter(is_ahead).is_some_and(|it| self.was_rewound_between(it.run, run)) {
+            if furthest.filter(is_ahead).is_some_and(|it| self.was_rewound_between(it.seen, seen)) {
                 arrived.clear();
                 furthest = None;
                 furthest_success = None;
@@ -43,7 +43,7 @@ impl Judge<'_> {
                 Some(_) => None,
             };
             let was_always_refused =
-                run.kind == Kind::Failed && known.is_none_or(|known| known.was_always_refused);
+                seen.kind == Kind::Failed && known.is_none_or(|known| known.was_always_refused);
 
             if let Some(previous) = previous {
                 self.check_next(previous, step, &arrived);
@@ -55,9 +55,9 @@ impl Judge<'_> {
                 None => previous = Some(step),
             }
 
-            arrived.insert(step.position, Arrived { last: run, was_always_refused });
+            arrived.insert(step.position, Arrived { last: seen, was_always_refused });
             furthest = furthest.filter(is_ahead).or(Some(step));
-            if run.is_success() {
+            if seen.is_success() {
                 furthest_success = furthest_success.filter(is_ahead).or(Some(step));
             }
         }
@@ -75,55 +75,55 @@ impl Judge<'_> {
         arrived: &BTreeMap<u64, Arrived<'_>>,
     ) {
         self.case(Rule::Order);
-        let run = step.run;
+        let seen = step.seen;
         if step.position <= previous.position {
             return;
         }
 
         // The items of one call run together, but only in one process.
-        if previous.run.process != run.process {
-            self.check_overlap(previous.run, run);
+        if previous.seen.process != seen.process {
+            self.check_overlap(previous.seen, seen);
         }
 
         let between = arrived.range((Excluded(previous.position), Excluded(step.position)));
-        if run.start - previous.run.start >= self.skew_between(previous.run, run)
-            && let Some(left_out) = self.left_out(previous.run, between, run.start)
+        if seen.start - previous.seen.start >= self.skew_between(previous.seen, seen)
+            && let Some(left_out) = self.left_out(previous.seen, between, seen.start)
         {
             let summary = "{to} received {1} again and then went past {0}, which had followed it";
-            let items = [left_out.item, previous.run.item, run.item];
-            self.flag(Rule::Order, &items, run.recipient, summary);
+            let items = [left_out.item, previous.seen.item, seen.item];
+            self.flag(Rule::Order, &items, seen.recipient, summary);
         }
     }
 
     /// Checks that a key which has come to rest did not stop in the middle of a repeat.
     fn check_end(&mut self, last: &Step<'_>, arrived: &BTreeMap<u64, Arrived<'_>>) {
-        let is_at_rest = self.evidence.at_rest.is_some_and(|at| last.run.start <= at);
+        let is_at_rest = self.evidence.at_rest.is_some_and(|at| last.seen.start <= at);
         let is_certain = |(_, later): &(&u64, &Arrived<'_>)| {
-            last.run.start - later.last.start >= self.skew_between(later.last, last.run)
+            last.seen.start - later.last.start >= self.skew_between(later.last, last.seen)
         };
 
         let after = arrived.range((Excluded(last.position), Unbounded)).filter(is_certain);
-        if is_at_rest && let Some(left_out) = self.left_out(last.run, after, TIME_MAX) {
+        if is_at_rest && let Some(left_out) = self.left_out(last.seen, after, TIME_MAX) {
             let summary = "{to} received {1} again and then never {0}, which had followed it";
-            self.flag(Rule::Order, &[left_out.item, last.run.item], last.run.recipient, summary);
+            self.flag(Rule::Order, &[left_out.item, last.seen.item], last.seen.recipient, summary);
         }
     }
 
     /// Returns the first of the `later` items that had to come again after `repeat`.
-    fn left_out<'a, 'run: 'a>(
+    fn left_out<'a, 'evidence: 'a>(
         &self,
-        repeat: &Run,
-        later: impl Iterator<Item = (&'a u64, &'a Arrived<'run>)>,
+        repeat: &Observation,
+        later: impl Iterator<Item = (&'a u64, &'a Arrived<'evidence>)>,
         until: Micros,
-    ) -> Option<&'run Run> {
+    ) -> Option<&'evidence Observation> {
         let evidence = self.evidence;
         let to = repeat.recipient;
 
         // A refused item may have been discarded, and the rule `lost` judges that.
-        let left_out = later.map(|(_, arrived)| arrived.last).find(|run| {
-            run.kind != Kind::Failed
-                && evidence.state(run.item, to).is_none()
-                && !self.had_action(Action::Remove, run.item, to, run.start, until)
+        let left_out = later.map(|(_, arrived)| arrived.last).find(|seen| {
+            seen.kind != Kind::Failed
+                && evidence.state(seen.item, to).is_none()
+                && !self.had_action(Action::Remove, seen.item, to, seen.start, until)
         })?;
 
         // A frozen sender mixes its old stretch into that of its successor.

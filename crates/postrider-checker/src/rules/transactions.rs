@@ -28,7 +28,7 @@ pub(super) struct Tables {
     batched: HashSet<i64>,
     /// The subscriptions that are or were pipelined or without batches, so that one lease may have
     /// several jobs of a key.
-    with_runs: HashSet<i64>,
+    with_series: HashSet<i64>,
     /// The subscriptions that are or were pipelined to a sink, whose leases may be consecutive.
     following: HashSet<i64>,
     /// The sequence, position and id of ordered jobs.
@@ -133,11 +133,11 @@ impl Tables {
                     let limit = self.limits.entry(*id).or_default();
                     *limit = running_max.unwrap_or(i64::MAX).max(*limit);
                     if !changes.contains(&Change::Batched(*id)) {
-                        self.with_runs.insert(*id);
+                        self.with_series.insert(*id);
                     }
                 }
                 Change::Batched(id) => _ = self.batched.insert(*id),
-                Change::Pipelined(id) => _ = self.with_runs.insert(*id),
+                Change::Pipelined(id) => _ = self.with_series.insert(*id),
                 Change::PipelinedSink(id) => _ = self.following.insert(*id),
                 Change::LaneLimit { lane, running_max } => {
                     _ = written.lane_limits.insert(*lane, *running_max);
@@ -247,11 +247,11 @@ impl Tables {
                 })
         };
 
-        let takes_runs =
-            !self.batched.contains(&row.subscription) || self.with_runs.contains(&row.subscription);
+        let takes_series = !self.batched.contains(&row.subscription)
+            || self.with_series.contains(&row.subscription);
         let is_passed = |other: &Job| {
             if other.token == job.token {
-                !takes_runs
+                !takes_series
             } else {
                 was_visible(other) && !self.may_come_after(row, other)
             }

@@ -71,7 +71,7 @@ fn in_a_shared_lane_a_job_may_pass_other_keys_but_not_its_own() {
 }
 
 #[test]
-fn a_sink_s_run_may_go_on_in_a_later_lease_of_its_session() {
+fn a_sink_s_series_may_go_on_in_a_later_lease_of_its_session() {
     let script = |declared: &str, session: &str, jobs: &[i64]| {
         let leases = format!(
             "[{{'lease': {{'token': 5, 'session': 's'}}}},
@@ -110,17 +110,17 @@ fn events_order_a_key_s_jobs_and_places_do_not() {
 }
 
 #[test]
-fn one_lease_has_a_run_only_if_the_subscription_is_or_was_pipelined() {
-    let run = [fan_out(&[(1, 7), (2, 7)]), claim(&[1, 2], 5)].join(";");
+fn one_lease_has_a_series_only_if_the_subscription_is_or_was_pipelined() {
+    let series = [fan_out(&[(1, 7), (2, 7)]), claim(&[1, 2], 5)].join(";");
 
-    finds(Order, "job 2 was claimed before job 1", &[BATCHED, &run].join(";"));
-    allows("a run", &[PIPELINED, &run].join(";"));
-    allows("a claim beside a change", &[PIPELINED, BATCHED, &run].join(";"));
-    allows("a prefetch without batches", &[BATCHED, UNBATCHED, &run].join(";"));
+    finds(Order, "job 2 was claimed before job 1", &[BATCHED, &series].join(";"));
+    allows("a run", &[PIPELINED, &series].join(";"));
+    allows("a claim beside a change", &[PIPELINED, BATCHED, &series].join(";"));
+    allows("a prefetch without batches", &[BATCHED, UNBATCHED, &series].join(";"));
 }
 
 #[test]
-fn a_gap_is_found_far_into_a_long_run() {
+fn a_gap_is_found_far_into_a_long_series() {
     let jobs = Vec::from_iter((1..=100).map(|id| (id, 7)));
     let claimed = Vec::from_iter((1..=100).filter(|id| *id != 99));
 
