@@ -156,7 +156,7 @@ impl Release {
     }
 
     /// Builds a copy of the Java modules, and installs none of them. Each module's `classpath.txt`
-    /// lists only the jars of others, so that a test can add Postrider's in any version.
+    /// lists only the jars of others, so that a test can add those of any release of Postrider.
     async fn build_java(&self, to: &Path) -> anyhow::Result<()> {
         output(command("cp", &["-R"]).arg(self.java_source()).arg(to)).await?;
 

@@ -1,7 +1,7 @@
 //! The stylesheet, script and icon, embedded in the binary.
 //!
 //! Invariant: each URL contains a content hash, so browsers can cache it forever and still get new
-//! versions immediately.
+//! content immediately.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::LazyLock;

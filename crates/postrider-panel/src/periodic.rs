@@ -1,4 +1,4 @@
-//! Periodic jobs: their schedules, their last runs, and the buttons to run and pause them.
+//! Periodic jobs: their schedules, their last jobs, and the buttons to run and pause them.
 //!
 //! Returns 404 for an unknown name.
 

@@ -112,7 +112,7 @@ impl Machine {
             return Some("steps and `torture` in every --program, and no --worker".into());
         }
 
-        // Earlier versions break the rules of these loads, also as the engine of a `--worker`.
+        // Earlier releases break the rules of these loads, also as the engine of a `--worker`.
         if load.tests_handlers() && !self.programs.iter().all(|program| program.has_interpreter) {
             return Some("version 0.2.0 or later with `torture` in every --program".into());
         }
@@ -152,7 +152,7 @@ impl Machine {
             Kind::ClockStep | Kind::DiskFull => {
                 (cfg!(target_os = "linux") && find("cc").is_some(), "Linux and a C compiler (cc)")
             }
-            // Earlier versions would write 8 GB.
+            // Earlier releases would write 8 GB.
             Kind::NotifyFull => (
                 self.postgres.version().major() >= 17,
                 "PostgreSQL 17 or later (set POSTRIDER_POSTGRES_BIN)",

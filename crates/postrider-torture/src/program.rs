@@ -5,7 +5,7 @@
 //! `a` appended, the second with `b`, and the second round of a loop with `c`. A child is a job
 //! of the same kind, whose arguments also have the `name` and the `input` of its part.
 //!
-//! The workers interpret programs. Drivers of other versions use them, so parts may only be added.
+//! The workers interpret programs. Drivers of other releases use them, so parts may only be added.
 
 use std::collections::BTreeMap;
 

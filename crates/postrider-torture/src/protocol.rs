@@ -1,6 +1,6 @@
 //! Recognizes named points in the PostgreSQL protocol, so that programs need no hooks.
 //!
-//! A statement is recognized by the tables that it writes, which works for every version of the
+//! A statement is recognized by the tables that it writes, which works for every release of the
 //! program.
 
 use std::collections::{BTreeMap, VecDeque};

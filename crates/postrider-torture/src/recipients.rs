@@ -24,7 +24,7 @@ pub(crate) const LARGE: &str = "file.uploaded";
 pub(crate) const WATCHED: &str = "account.changed";
 /// The type of the bursts that form batches.
 pub(crate) const BURST: &str = "stock.counted";
-/// The type of the bursts that form runs: a third of its events have one key.
+/// The type of the bursts that form series: a third of its events have one key.
 pub(crate) const SKEWED: &str = "price.quoted";
 /// All types.
 pub(crate) const TYPES: [&str; 8] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED, BURST, SKEWED];

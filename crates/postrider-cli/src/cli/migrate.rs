@@ -55,7 +55,7 @@ pub(super) struct Args {
     wait: Duration,
 }
 
-/// The version that a printed script starts at.
+/// The schema version that a printed script starts at.
 #[derive(Debug, Clone, Copy)]
 enum Start {
     Current,

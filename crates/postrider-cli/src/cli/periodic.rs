@@ -1,7 +1,8 @@
 //! `postrider periodic`: declare, list, show, pause, resume, run, delete.
 //!
-//! A lower version never overwrites a higher one. An invalid expression or time zone exits with
-//! code 2; an unknown name, an undeclared kind or an outdated version exits with code 1.
+//! A lower version of a declaration never overwrites a higher one. An invalid expression or time
+//! zone exits with code 2; an unknown name, an undeclared kind or an outdated version exits with
+//! code 1.
 
 use std::process::ExitCode;
 

@@ -2,7 +2,7 @@
 //!
 //! The driver makes every decision. A worker reports the start and the end of each attempt as a
 //! line of JSON, and in between waits for a line `CALL OUTCOME` on standard input. Drivers of other
-//! versions run this command too, so its arguments and lines may only be extended.
+//! releases run this command too, so its arguments and lines may only be extended.
 
 mod guilty;
 mod programs;
@@ -35,7 +35,7 @@ use super::signals::Signals;
 const EFFECT: &str = "insert into torture.effect (subscription, event_id) select $1, unnest($2)";
 /// The interval between reads from a broker, and the length of a snooze.
 const PAUSE: Duration = Duration::from_millis(200);
-/// The timeout of waits. It is longer than any run, so that it cannot hide a lost wake-up.
+/// The timeout of waits. It is longer than any torture run, so that it cannot hide a lost wake-up.
 const WAIT_LIMIT: Duration = Duration::from_secs(24 * 3600);
 
 /// The attempts that wait for their outcome, by call number.

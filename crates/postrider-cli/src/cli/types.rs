@@ -1,6 +1,6 @@
 //! `postrider types`: declares event types, lists, shows and exports them.
 //!
-//! Declaring is idempotent. An invalid name exits with code 2, an outdated version with code 1.
+//! Declaring is idempotent. An invalid name exits with code 2, an outdated declaration with code 1.
 
 mod export;
 

@@ -1,6 +1,6 @@
 //! The items of version 0.1.1 that take or return the library's own handles.
 //!
-//! Pages written for that version read through [`Admin`], and redact each result themselves with a
+//! Pages written for that release read through [`Admin`], and redact each result themselves with a
 //! [`Visibility`]. The functions that hand out unredacted handles are deprecated, and the crates of
 //! the API, the panel and the MCP server deny deprecated items, so they cannot use these.
 //!

@@ -104,7 +104,7 @@ async fn a_missing_schema_is_a_problem_and_says_what_to_run() {
 }
 
 #[tokio::test]
-async fn a_schema_of_another_version_is_a_problem_and_says_which() {
+async fn another_schema_version_is_a_problem_and_says_which() {
     let program = Program::migrated().await;
     let newer = "insert into postrider.migration (version, name) values (99, 'future')";
     program.client.batch_execute(newer).await.unwrap();

@@ -1,4 +1,4 @@
--- A shop in which each order raises the version of one of five customers, and a ledger of its deliveries.
+-- A shop in which each order raises the revision of one of five customers, and a ledger of its deliveries.
 set search_path = public;
 create table customer (id int primary key, version int not null default 0);
 insert into customer select generate_series(0, 4);

@@ -40,7 +40,7 @@ async fn ticks_and_patterns_are_saved_together_or_refused_with_the_input_kept() 
     }
     let many: String = (0..101).map(|n| format!("&type:item.n{n}=on")).collect();
     for (path, body, status, shown, expected) in [
-        // The forms of released versions have no checkboxes.
+        // The forms of earlier releases have no checkboxes.
         ("new", &*format!("url={url}&types=order.*"), 200, "whsec_", "order.*"),
         ("1/edit", "label=Shop", 303, "", "order.*"),
         ("1/edit", "types=", 400, "select at least one", "order.*"),

@@ -15,7 +15,7 @@ use tokio::process::Command;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_postrider");
 
-/// Loads, and the rules of their own that a run must have checked.
+/// Loads, and the rules of their own that a torture run must have checked.
 const RULES: [(&str, &[&str]); 7] = [
     ("steps", &["step", "wait", "group"]),
     ("moves", &["twins", "database"]),
@@ -26,7 +26,8 @@ const RULES: [(&str, &[&str]); 7] = [
     ("timers", &["timer"]),
 ];
 
-/// The working and temporary directory of a run. Its name is short, to leave room for sockets.
+/// The working and temporary directory of a torture run. Its name is short, to leave room for
+/// sockets.
 pub(crate) struct Scratch(PathBuf);
 
 impl Scratch {

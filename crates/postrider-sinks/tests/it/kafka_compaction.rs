@@ -83,7 +83,7 @@ async fn records_without_a_key_use_every_partition() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_run_stops_at_a_refused_record_although_its_records_go_to_several_partitions() {
+async fn a_series_stops_at_a_refused_record_although_its_records_go_to_several_partitions() {
     for record_key in ["none", "{subject}"] {
         let topic = Topic::missing();
         topic.create(4, json!({ "max.message.bytes": "20000" })).await;
@@ -98,7 +98,7 @@ async fn a_run_stops_at_a_refused_record_although_its_records_go_to_several_part
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_record_of_a_run_goes_to_the_partition_of_its_own_key() {
+async fn each_record_of_a_series_goes_to_the_partition_of_its_own_key() {
     let topic = Topic::with_partitions(4).await;
     let sink = kafka().open(&with(&topic.plain_settings(), &[("record_key", "{subject}")]));
     assert_eq!(answers_to_series(&*sink.unwrap(), &numbered(8)).await, ["done"; 8]);

@@ -62,7 +62,7 @@ async fn a_partition_without_a_leader_is_no_outage_and_gets_no_record_late() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_runs_for_a_missing_topic_do_not_cost_each_batch_a_new_client() {
+async fn the_series_for_a_missing_topic_do_not_cost_each_batch_a_new_client() {
     let present = Topic::with_partitions(1).await;
     let missing = Topic::missing();
     let proxy = advertised_proxy(&present).await;

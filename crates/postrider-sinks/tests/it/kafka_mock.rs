@@ -74,7 +74,7 @@ async fn an_outage_ends_the_resending_of_a_refused_batch() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_run_does_not_wait_for_each_acknowledgement() {
+async fn a_series_does_not_wait_for_each_acknowledgement() {
     let (cluster, sink) = start();
     cluster.create_topic("orders", 1, 1).unwrap();
     let round_trip = Duration::from_millis(200);

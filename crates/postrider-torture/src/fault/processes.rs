@@ -1,4 +1,4 @@
-//! Graceful restarts: into another version, or behind a pooler.
+//! Graceful restarts: into another release, or behind a pooler.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};

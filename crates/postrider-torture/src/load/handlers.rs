@@ -236,7 +236,7 @@ fn decide(world: &World, recipient: &str, random: &mut Random) -> (u32, &'static
         HEALTHY => return (random.between(200, 2500), "done"),
         "limited" | "queued" => random.between(20, 150),
         "transactional" => 0,
-        // Fast enough for the busiest key, and failing in the middle of most long runs.
+        // Fast enough for the busiest key, and failing in the middle of most long series.
         _ if recipient.contains("pipelined") => {
             return match random.between(1, 400) {
                 1..=6 => (0, "retry"),

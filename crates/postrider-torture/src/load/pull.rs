@@ -82,7 +82,7 @@ impl Client {
         }
 
         pause(work_ms).await;
-        // Refusing only some events of a batch splits it, and cuts its runs in the middle.
+        // Refusing only some events of a batch splits it, and cuts its series in the middle.
         let has_batches =
             ["batched", "pipelined"].iter().any(|it| self.subscription.starts_with(it));
         let is_partial = !succeeds && has_batches;

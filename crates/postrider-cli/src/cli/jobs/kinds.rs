@@ -1,7 +1,7 @@
 //! `postrider jobs kinds` and `declare`.
 //!
-//! A lower version never overwrites a higher one. An invalid value exits with code 2; an outdated
-//! version or a name that belongs to a subscription exits with code 1.
+//! A lower version of a declaration never overwrites a higher one. An invalid value exits with code
+//! 2; an outdated version or a name that belongs to a subscription exits with code 1.
 
 use std::process::ExitCode;
 

@@ -27,7 +27,8 @@ pub(super) fn values<T: Described>(entry: &Entry, mut implied: Entry) -> Result<
     given.map(|given| given.values).map_err(|error| error.to_string())
 }
 
-/// Defaults the version to the stored one, so that the file takes effect, and rejects a lower one.
+/// Defaults a declaration's version to the stored one, so that the file takes effect, and rejects a
+/// lower one.
 pub(super) fn with_version(mut values: Values, stored: Option<i32>) -> Result<Values, String> {
     let stored = i64::from(stored.unwrap_or(1));
     let version = values.get("version").as_i64().unwrap_or(stored);

@@ -1,7 +1,7 @@
 //! The `periodic` section: periodic jobs by name.
 //!
 //! A schedule must be valid and able to fire, and its job kind must be in the file or the database.
-//! An omitted version defaults to the stored one, so that the file takes effect.
+//! A declaration's omitted version defaults to the stored one, so that the file takes effect.
 
 use postrider::Periodic;
 use postrider::admin::PeriodicDeclared;

@@ -1,7 +1,8 @@
 //! The `subscriptions` and `kinds` sections. A job kind is read as a subscription without globs.
 //!
-//! Every glob must match a type in the file or the database. A version below the stored one is an
-//! error; an omitted version defaults to the stored one, so that the file takes effect.
+//! Every glob must match a type in the file or the database. A declaration's version below the
+//! stored one is an error; an omitted version defaults to the stored one, so that the file takes
+//! effect.
 
 use postrider::admin::Since;
 use postrider::{Source, Subscription, TypeName};

@@ -1,8 +1,8 @@
 //! The `types` section: event types by name.
 //!
-//! A type without a schema in the file keeps its stored schema and check mode. A version below the
-//! stored one is an error; an omitted version defaults to the stored one, so that the file takes
-//! effect.
+//! A type without a schema in the file keeps its stored schema and check mode. A declaration's
+//! version below the stored one is an error; an omitted version defaults to the stored one, so that
+//! the file takes effect.
 
 use std::path::Path;
 

@@ -71,7 +71,7 @@ fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
         messages.insert(name.clone(), asyncapi_message(info, &mut schemas));
     }
 
-    // Derive the version from the declarations, so that it changes only when they do.
+    // Derive the document's version from the declarations, so that it changes only when they do.
     let version = types.iter().map(|info| i64::from(info.version)).sum::<i64>();
     json!({
         "asyncapi": "3.0.0",

@@ -1,7 +1,7 @@
 //! Keeps the development server's ports the same across restarts.
 //!
-//! They are saved beside the data directory, because earlier versions reject unknown files in it. A
-//! saved port that is taken is replaced for one run only.
+//! They are saved beside the data directory, because earlier releases reject unknown files in it. A
+//! saved port that is taken is replaced for one start only.
 
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;

@@ -67,7 +67,7 @@ const COUNTS: Table = &[
 const PAYLOADS: Table =
     &[(DATA_BYTES_MAX, &["data", "arguments", "outputs[]"]), (8192, &["payload"])];
 
-/// The fields of which an older version stored longer values, which requests must still name.
+/// The fields of which an older release stored longer values, which requests must still name.
 const STORED_LONGER: [&str; 3] = ["Key.key", "Key.tenant", "NewType.description"];
 
 /// Declares the limits of all parameters and request bodies.

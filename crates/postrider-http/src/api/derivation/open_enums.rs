@@ -1,4 +1,4 @@
-//! Declares every enum in the API's responses as open, so that a later version can add values.
+//! Declares every enum in the API's responses as open, so that a later release can add values.
 //!
 //! A field becomes "one of these values, or any string". The named enum itself stays plain, because
 //! generated clients get their constants only from that form, and requests may refer to it.

@@ -115,7 +115,7 @@ async fn parents_wait_for_each_other(site: &mut Site) {
     .await;
     site.work().await;
 
-    // Choosing the child to watch is no due work, so a run may end before that.
+    // Choosing the child to watch is no due work, so a single run may end before that.
     site.sql("select postrider.finish_groups(0)").await;
     site.probe("select", "select count(*) = 0 from postrider.job where key in ('a', 'b')");
 }

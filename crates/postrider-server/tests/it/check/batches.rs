@@ -99,7 +99,7 @@ async fn each_kind_of_damage_to_a_batch_is_found() {
 }
 
 #[tokio::test]
-async fn a_run_may_finish_after_pipelining_is_switched_off() {
+async fn a_series_may_finish_after_pipelining_is_switched_off() {
     let program = Program::migrated().await;
     let run = "update subscription set is_pipelined = true where id = 102; call pg_temp.start(9)";
     program.client.batch_execute(&format!("{SOUND}{run}")).await.unwrap();

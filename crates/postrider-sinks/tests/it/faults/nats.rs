@@ -177,7 +177,7 @@ async fn the_oldest_cluster_stores_every_event() {
     survives(Cluster::start(Version::Named("nats-oldest"), WITH_MAJORITY).await).await;
 }
 
-/// This version calls the repeat of a refused message a duplicate.
+/// This version of NATS calls the repeat of a refused message a duplicate.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier: needs another version"]
 async fn a_cluster_of_version_2_10_stores_every_event() {

@@ -93,7 +93,7 @@ async fn relay(
 }
 
 /// Asks for an impossible number of acknowledgements. The broker then stores nothing, and writes
-/// the refusal in whichever version the client speaks.
+/// the refusal in whichever version of Kafka's protocol the client speaks.
 fn spoil_acks(request: &mut [u8]) {
     // After the client's name come no tagged fields and no transactional id, or only the latter.
     // Either takes two bytes.
