@@ -438,7 +438,7 @@ const FUNCTIONS_REVISION: i32 = 71;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x9590_5341_c2f9_3f5d;
+const FUNCTIONS_HASH: u64 = 0x2a04_0e88_d746_5b41;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
