@@ -28,9 +28,12 @@ create or replace function {schema}.triggers_of(function text) returns setof pg_
     and d.classid = 'pg_trigger'::regclass
 $$;
 
--- Returns which triggers of a function fire always, also for replication, as an object of booleans.
--- Each trigger has the key `TABLE_OID TYPE`. The key `others` applies to triggers that do not exist
--- yet, and is true if an insert trigger fires always.
+-- Returns which triggers of a function fire always, also for replication. A trigger loses that when
+-- it is replaced, so `restore_firing` sets it again from this result.
+--
+-- The result is an object of booleans, with a key for each trigger that consists of its table's OID
+-- and its `tgtype`, such as `16400 13`. The key `others` applies to triggers that do not exist yet,
+-- and is true if an insert trigger fires always.
 create or replace function {schema}.trigger_firing(function text) returns jsonb
   language sql stable as $$
   select jsonb_object_agg(format('%s %s', g.tgrelid, g.tgtype), g.tgenabled = 'A')
@@ -62,7 +65,8 @@ $$;
 --
 --   missing   the table in `detail` lacks a trigger
 --   disabled  a trigger of the table in `detail` does not fire for ordinary writes
---   bypassed  sessions start as replicas: those of the role in `detail`, or all if that is empty
+--   bypassed  sessions start with `session_replication_role = replica`, in which ordinary triggers
+--             do not fire: the sessions of the role in `detail`, or all if that is empty
 create or replace function {schema}.trigger_fault(
   relation regclass, function text, events integer, out fault text, out detail text)
   language plpgsql stable as $$
@@ -129,8 +133,9 @@ begin
 end
 $$;
 
--- Returns the tables with triggers of a watch or an adoption that is not stored, as after a
--- schema-only dump. `kind` is 'watch' or 'adoption', and `source` is the trigger function's text.
+-- Returns the *unlisted* triggers: those of a watch or an adoption whose row is missing, as after
+-- the restore of a schema-only dump. Their function's name, such as `watch_7`, gives the `kind`
+-- ('watch' or 'adoption') and the `id`. `source` is that function's text.
 create or replace function {schema}.unlisted_triggers()
   returns table (kind text, id integer, relation regclass, source text) language sql stable as $$
   select distinct kind_and_id[1], kind_and_id[2]::integer, g.tgrelid::regclass, p.prosrc

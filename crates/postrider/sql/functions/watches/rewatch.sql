@@ -1,13 +1,17 @@
--- Makes the triggers of stored watches and timers anew: `rewatch` those of one table, and
--- `watch_renew` the functions of all. A column's *label* is the name that it had when its watch was
--- made. `rewatch` makes the current names the new labels.
+-- Makes the triggers of stored watches and timers anew. An operator calls `rewatch` for one table,
+-- to repair triggers that are lost or outdated, or to alter a column that they name. It drops them
+-- with `watch_take_off`, and creates them again with `watch_put_on`. `migrate` calls `watch_renew`,
+-- which regenerates the trigger functions of all tables.
+--
+-- A column's *label* is the name that it had when its watch was made, which events keep using after
+-- a rename. `rewatch` makes the current names the new labels.
 
 -- Drops the triggers of a table's watches, and of the watches of a table that it has replaced.
 -- Returns an array for `watch_put_on`, with one object for each watch:
 --
 --   id       the watch
 --   numbers  the number of each column that it reads, by the column's label
---   firing   the result of `trigger_firing`
+--   firing   which of its triggers fire for replication too, from `trigger_firing`
 create or replace function {schema}.watch_take_off(relation regclass) returns jsonb
   language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning as $$
 declare
@@ -56,8 +60,9 @@ begin
   for entry in select * from jsonb_array_elements(taken) loop
     select * into w from {schema}.watch stored where stored.id = (entry -> 'id')::integer;
 
-    -- A timer needs its column. If the `change` of `rewatch` has dropped it, a new column may have
-    -- its name.
+    -- A timer cannot do without its column, whose label is `w.columns[1]`. The column is looked up
+    -- by its number. If it was dropped, as by the `change` of `rewatch`, a new column with that
+    -- label as its name takes its place.
     if w.timer is not null then
       time_column := coalesce(
         (select a.attname from pg_attribute a
@@ -76,16 +81,18 @@ begin
         and not a.attisdropped
       order by c.place);
 
-    -- A timer's column comes first, and `watch_of_table` removes its repeat. A watch that has lost
-    -- all its columns is left with the primary key.
+    -- A timer's column must be the first of `w.columns`. If it is then listed twice,
+    -- `watch_of_table` keeps only the first. A watch that has lost all its columns is left with the
+    -- primary key.
     if w.timer is not null then
       w.columns := time_column || w.columns;
     elsif w.columns = '{}' then
       w.columns := {schema}.watch_key(relation);
     end if;
 
-    -- In the templates, each new name gets the mark U+0001, so that no later turn of this loop
-    -- replaces it again. The marks are removed below.
+    -- Puts the new names into the templates, such as `order:{id}`. If the columns `a` and `b` have
+    -- swapped their names, one turn of this loop would replace what the other has put in. So each
+    -- new name gets the mark U+0001 in front, which is removed below.
     for renamed in
       select n.key as label, a.attname as name, a.attnum as number
       from jsonb_each(entry -> 'numbers') n
@@ -106,8 +113,8 @@ begin
       -- A trigger added since then may change columns that an update does not name.
       w.named_only and {schema}.watch_changers(relation) is null);
 
-    -- Keeps what `watch_of_table` cannot know. That includes the id, because it does not find the
-    -- watch of a renamed table without its triggers.
+    -- Keeps what `watch_of_table` cannot know. That includes the id: with the triggers gone, that
+    -- function looks for the watch by the table's name, and misses it if the table was renamed.
     renewed.id := w.id;
     renewed.all_columns := w.all_columns;
     renewed.timer := w.timer;
@@ -121,7 +128,8 @@ begin
         using hint = 'Remove that option from its declaration.';
     end if;
 
-    -- The rows may have changed while the triggers were off.
+    -- The rows may have changed while the triggers were off. So a timer's *snapshot*, which
+    -- compares each row with its job, starts over.
     if w.timer is not null then
       perform {schema}.timer_restart(w.id, now());
     end if;
@@ -172,7 +180,8 @@ begin
   cross join lateral {schema}.watch_table(w.id) t(id)
   where t.id is not null;
 
-  -- A watch without a layout has the triggers of version 0.3.0 or earlier.
+  -- A watch without a row in `watch_layout` still has the triggers of version 0.3.0 or earlier.
+  -- They name its columns, which keeps migrations from altering those, so they are replaced.
   perform {schema}.watch_free_columns(outdated.id)
   from unnest(array(
     select w.id from {schema}.watch w

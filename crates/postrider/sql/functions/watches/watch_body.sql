@@ -1,4 +1,5 @@
--- Generates and regenerates the trigger function of a watch.
+-- Generates the trigger function of a watch, which records an event for each changed row. It is
+-- generated when the watch is declared, and again whenever it is outdated.
 --
 -- The function names columns, their types and the schema, so a migration breaks it. It therefore
 -- reads the row in a subtransaction, which writes nothing and is nearly free. If that fails,
@@ -6,12 +7,15 @@
 -- watch on all columns does the same when the table has a column that the function does not know.
 --
 -- A column's *label* is the name that it had when the watch was created, and events keep using it.
--- A parameter `names` is the result of `watch_names`, which maps labels to current names.
+-- A parameter `names` is the result of `watch_names`, which maps labels to current names. `w` is
+-- the watch's row: `w.columns` has the labels of the watched columns, and `w.bound` those of all
+-- that it reads, which include the primary key and the columns of templates such as `order:{id}`.
 --
 -- A row's *name* is the subject, key and tenant of its events. A watch with tombstones gives the
--- last event under a name the header `postrider-tombstone`. If an update changes the name, it first
--- records a deletion under the old one. The header then lists the fields that differ, so that a
--- sink can tell whether the row has left its place there.
+-- last event under a name the header `postrider-tombstone`. For a delete, its value is `deleted`.
+-- If an update changes the name, the watch first records a deletion under the old name. That header
+-- lists the fields that differ, such as `subject,key`, so that a sink can tell whether they include
+-- one by which it identifies the row.
 
 -- Returns the name of a watch's trigger function.
 create or replace function {schema}.watch_function(watch_id integer) returns text
@@ -76,7 +80,8 @@ create or replace function {schema}.watch_names(w {schema}.watch, relation regcl
       with ordinality b(label, place)
   ),
 
-  -- Each label's column number: from the trigger if that names them all, or else from the layout.
+  -- Each label's column number: from the trigger if that names them all. Otherwise it comes from
+  -- the numbers that were stored with the triggers (see `watch_layout.sql`), and may be null.
   numbered as (
     select l.label, coalesce(t.number, (numbers -> l.label)::integer) as number
     from {schema}.watch_numbers(w.id, relation) numbers
@@ -143,6 +148,7 @@ create or replace function {schema}.watch_event(
 declare
   primary_key record := {schema}.watch_key_labels(relation, names);
   key_labels text[] := primary_key.labels;
+  -- `names`, and in addition the columns that have joined the primary key since the watch was made.
   known jsonb := primary_key.names;
   key_columns text[] := array(select known ->> k from unnest(key_labels) k);
   row_name text := case op when 'DELETE' then 'old' else 'new' end;
@@ -229,8 +235,9 @@ $branch$,
       order by 1)) n(columns)
 $$;
 
--- Returns the header of a tombstone, with the fields in which the names of two events differ.
--- Returns null if there are none.
+-- Returns the header for the deletion under a row's old name, such as `postrider-tombstone: key` if
+-- only the key has changed. Returns null if the name is the same. A null key stands for the
+-- subject.
 create or replace function {schema}.watch_moved(
   old_subject text, old_key text, old_tenant text, subject text, key text, tenant text)
   returns jsonb language sql stable as $$
@@ -264,8 +271,9 @@ $variables$,
         using %L, old_subject, old_data, old_key, old_tenant, subject, key, tenant;
     end if;
 $renamed$, w.type),
-    -- `batch_position => 0` makes a violation of the type's schema only a warning; see
-    -- `check_unfit`.
+    -- As for the main event, `watch_anew` builds the data if it is missing or too large.
+    -- `batch_position => 0` makes a violation of the type's schema only a warning, so that the
+    -- write does not fail; see `check_unfit`.
     format($usual$  if may_have_moved then
     if old_data is null or not %1$s.is_short(old_data) and %1$s.watch_is_large(old_data) then
       select * into old_subject, old_key, old_tenant, old_data
@@ -306,7 +314,9 @@ begin
     branch := branch || {schema}.watch_old_name_branch(w, relation, names);
   end if;
 
-  -- Data with column values may be too large. Null leaves the event to `watch_anew`.
+  -- Data with column values may be too large for an event. It is then set to null, so that
+  -- `watch_anew` builds it without them. `is_short` is a cheap test that spares most rows the
+  -- other.
   if op = 'DELETE' or w.include <> 'none' then
     branch := branch || format(
       E'      if not %1$s.is_short(data) and %1$s.watch_is_large(data) then\n'
@@ -317,9 +327,10 @@ begin
 end
 $$;
 
--- Returns whether a template always yields a valid subject, key or tenant, so that its result needs
--- no `watch_fit`. It does if it is short, and has at most two columns, of types with short texts.
--- It must also contain literal text, because a column may later become nullable and yield nothing.
+-- Returns whether a template always yields a valid subject, key or tenant. The trigger then saves
+-- the call of `watch_fit`, which mends a text that is empty, too long or has control characters. A
+-- template qualifies if it is short, and has at most two columns, of types with short texts. It
+-- must also contain literal text, because a column may later become nullable and yield nothing.
 create or replace function {schema}.watch_is_plain(template text, relation regclass, names jsonb)
   returns boolean language sql stable as $$
   select octet_length(template) < 100 and count(*) < 3
@@ -379,10 +390,15 @@ begin
 
   select * into tombstones from {schema}.watch_tombstone_parts(w);
 
-  -- An update that has changed no watched column records nothing. A watch on all columns compares
-  -- whole rows, so it also sees the update of a column that only a child table has (`attinhcount`
-  -- is 0). It skips an empty list of changes only in such a table. Any other watch has skipped such
-  -- updates in `watch_opening`, and must check again only after `watch_anew`.
+  -- An update that has changed no watched column must record nothing. The statements from
+  -- `watch_opening` return from most such updates. The rest are recognized by the empty list
+  -- `changed` in the event's data:
+  --
+  -- - A watch on all columns compares whole rows in its opening. That lets through the update of a
+  --   column that only a child table has (`attinhcount` is 0). So it skips an empty list if the row
+  --   is in such a table.
+  -- - Any other watch checks the list only after `watch_anew`, because an error may then have ended
+  --   its opening before the comparison.
   if w.all_columns then
     before_record := $own$  if data -> 'changed' = '[]' then
     if exists (select from pg_attribute a join pg_inherits i on i.inhrelid = a.attrelid
@@ -476,8 +492,10 @@ end$body$,
 end
 $$;
 
--- Returns the statement that creates or replaces the trigger function. Output settings are fixed
--- only if a column's text depends on them, because each adds a cost per row.
+-- Returns the statement that creates or replaces the trigger function. Events must not depend on
+-- the writer's settings, such as `timezone`, so the function sets its own. Each setting adds a cost
+-- per row, so they are left out if all columns have one of the listed types, which do not need
+-- them.
 create or replace function {schema}.watch_make(w {schema}.watch, relation regclass, names jsonb)
   returns text language sql stable as $$
   select format('create or replace function %s() returns trigger language plpgsql security definer '
@@ -499,8 +517,9 @@ create or replace function {schema}.watch_is_large(data jsonb) returns boolean
   from {schema}.setting s, {schema}.json_size(data) z
 $$;
 
--- Regenerates the trigger function if it is outdated. Only one transaction does so at a time, and
--- the others do not wait. Failures are logged and left to `rewatch`.
+-- Regenerates the trigger function if its body differs from the one that would be generated now.
+-- Only one transaction does so at a time, and the others do not wait. Failures are logged and left
+-- to `rewatch`.
 create or replace function {schema}.watch_mend(w {schema}.watch, relation regclass, names jsonb)
   returns void language plpgsql as $$
 begin
@@ -511,8 +530,8 @@ begin
         and strpos(pg_get_functiondef(p.oid), p.prosrc) > 0
       from pg_proc p
       where p.oid = to_regprocedure({schema}.watch_function(w.id) || '()'))
-    -- A table may lack its primary key for a moment. A function made then would not notice the
-    -- next key.
+    -- A table may lack its primary key in the middle of a migration. A function that was generated
+    -- then would keep working without it, and never notice that the table has a new one.
     and {schema}.watch_key(relation) <> '{}'
     and pg_try_advisory_xact_lock(hashtextextended({schema}.watch_function(w.id), 0)) then
     execute {schema}.watch_make(w, relation, names);
@@ -544,8 +563,9 @@ declare
 begin
   select * into w from {schema}.watch stored where stored.id = watch_id;
 
-  -- A snapshot from before the triggers were created does not show them, and perhaps no watch
-  -- either.
+  -- If the transaction's snapshot is older than the triggers, `watch_table` does not find them, and
+  -- the table is looked up by its stored name. If the snapshot does not show the watch either,
+  -- `relation` stays null, and the loop below makes no attempt.
   if relation is null and found then
     relation := {schema}.relation_named(w.schema_name, w.table_name);
   end if;
@@ -582,8 +602,9 @@ begin
 end
 $$;
 
--- Records an event for a trigger that can no longer find Postrider's schema by name. The body is
--- bound by OID, so it works between a schema rename and the next `postrider migrate`.
+-- Records an event for a trigger that can no longer find Postrider's schema by name. PostgreSQL
+-- resolves the names in a `begin atomic` body when the function is created. So unlike `record`,
+-- this works between a rename of the schema and the next `postrider migrate`.
 create or replace function {schema}.watch_record(
   type text, subject text, data jsonb, key text, tenant text, headers jsonb default null)
   returns void
@@ -595,7 +616,8 @@ create or replace function {schema}.watch_record(
       {schema}.watch_fit(coalesce(key, subject, type), 1024),
       coalesce(data, '{"values_left_out": true}'), headers
     from (
-      -- The transaction id first, the sequence second, as in `record`.
+      -- The condition is always true. It assigns the transaction's id before `nextval` runs,
+      -- because the relay's watermark relies on every writer having an id before its `seq`.
       select case when pg_current_xact_id() is not null
         then nextval('{schema_in_literal}.event_seq') end as seq,
         clock_timestamp() as at

@@ -1,4 +1,6 @@
--- Validates the declaration of a watch or a timer, and builds its row of `watch`.
+-- Validates the declaration of a watch or a timer, and builds its row of `watch`. Nothing here
+-- stores that row or creates a trigger, so `declare_watch`, `set_timer` and their previews share
+-- it.
 --
 -- A *template*, such as `order:{id}`, makes an event's subject, key or tenant from the columns in
 -- its braces. A parameter named `field` is the argument that an error names.
@@ -105,8 +107,8 @@ create or replace function {schema}.watch_bound(w {schema}.watch, relation regcl
       || {schema}.watch_parts(w.tenant))
 $$;
 
--- Returns the id of a table's watch for a type, or null. `name` is the table's name as the caller
--- wrote it, which finds the watch of a dropped table.
+-- Returns the id of a table's watch for a type, or null. `relation` is null if the table was
+-- dropped. `name` is needed only then, and is the table's name as the caller wrote it.
 create or replace function {schema}.watch_find(relation regclass, name text, type text)
   returns integer language sql stable as $$
   select w.id
@@ -114,8 +116,10 @@ create or replace function {schema}.watch_find(relation regclass, name text, typ
   left join lateral {schema}.watch_table(w.id) t(id) on true
   where w.type = watch_find.type
     and case
+      -- `t.id` is the table that has the watch's triggers.
       when t.id is not null then t.id = relation
-      -- The watch has lost its triggers, so only its stored names can match.
+      -- The watch has lost its triggers, so it is matched by its stored names: with `name` if the
+      -- table is gone, and otherwise with the table that has those names now.
       when relation is null
         then parse_ident(name) in (array[w.schema_name, w.table_name], array[w.table_name])
       else relation = {schema}.relation_named(w.schema_name, w.table_name)
@@ -160,8 +164,10 @@ begin
   perform {schema}.check_watch_template(relation, key, 'key');
   perform {schema}.check_watch_template(relation, tenant, 'tenant');
 
-  -- A watch that exists keeps its id. If only its triggers are left, `capture_id` recognizes their
-  -- function by its call of `record` with this type.
+  -- A watch that exists keeps its id. A table may also have the triggers of a watch whose row is
+  -- missing, as after a schema-only restore. `capture_id` recognizes their function by its call of
+  -- `record` with this type, and returns their id so that they are replaced. Otherwise it returns a
+  -- new id.
   select
       coalesce(
         {schema}.watch_find(relation, null, watch_of_table.type),
@@ -202,7 +208,8 @@ declare
   unwatched text;
 begin
   perform {schema}.check_watched(relation);
-  -- The type must be one that the application may record. The prefix `postrider.` is reserved.
+  -- The type must be one that the application may record. `check_undeclared` rejects the reserved
+  -- prefix `postrider.`, and an undeclared type unless the setting `undeclared_types` allows it.
   if left(watch_row.type, 10) = 'postrider.'
       or not exists (select from {schema}.event_type t where t.type = watch_row.type) then
     perform {schema}.check_undeclared(type, null);
@@ -210,7 +217,8 @@ begin
 
   w := {schema}.watch_of_table(relation, type, subject, columns, include, key, tenant, named_only);
 
-  -- A caller that does not know the setting, such as an older program, must not turn it off.
+  -- Null keeps the stored setting, so that a program that is older than tombstones does not turn
+  -- them off.
   w.tombstones := coalesce(tombstones,
     (select stored.tombstones from {schema}.watch stored where stored.id = w.id), false);
 

@@ -1,15 +1,17 @@
--- Generates SQL expressions over a row of a watched table.
+-- Generates SQL expressions over a row of a watched table, as texts. The trigger functions of
+-- watches and timers are put together from them, and so are the queries that read existing rows.
 --
--- They run with the privileges of Postrider's owner, so they must never call code written by the
--- table's owner. Built-in types convert to JSON directly. Other types go through their output
--- function, using `format`, so user-defined casts and operators are never called. For the same
--- reason rows are compared by binary image, which also detects `1.0` versus `1.00` and works for
--- types without equality.
+-- The expressions run with the privileges of Postrider's owner, so they must never call code
+-- written by the table's owner. Built-in types convert to JSON directly. Other types go through
+-- their output function, using `format`, so user-defined casts and operators are never called. For
+-- the same reason rows are compared by binary image, which also detects `1.0` versus `1.00` and
+-- works for types without equality.
 --
 -- A column's *label* is the name that it had when the watch was created, and events keep using it.
 -- `names` maps labels to current names. `row_name` is `old` or `new`.
 
--- Returns a column's number. Rejects missing and virtual columns.
+-- Returns a column's number. Rejects missing and virtual columns, with an error that names `field`
+-- as the wrong argument.
 create or replace function {schema}.watch_column(relation regclass, name text, field text)
   returns smallint language plpgsql stable as $$
 declare
@@ -77,10 +79,16 @@ create or replace function {schema}.watch_type(
   where b.kind <> 'd'
 $$;
 
--- Returns the expression that turns a column into JSON. For a built-in type, the expression checks
--- the type again as it runs, because the column may since have got a user-defined one, whose OID is
--- 16384 or more. `coalesce(x, null)` makes `pg_typeof` see a domain's base type. `num_nulls(x) = 0`
--- is used because `is not null` would test each field of a composite value.
+-- Returns the expression that turns a column into JSON:
+--
+-- - A built-in type goes through `to_jsonb`. The expression checks the type again as it runs,
+--   because the column may since have got a user-defined one, whose OID is 16384 or more.
+--   `coalesce(x, null)` makes `pg_typeof` see a domain's base type.
+-- - An array of another type becomes an array of strings.
+-- - Any other value becomes a string.
+--
+-- A null stays null. The test is `num_nulls(x) = 0`, because `is not null` would test each field of
+-- a composite value.
 create or replace function {schema}.watch_value(relation regclass, name text, row_name text)
   returns text language sql stable as $$
   select format(

@@ -1,9 +1,10 @@
 -- Finds a watch's columns again after its table was altered.
 --
 -- PostgreSQL refuses to drop or retype a column that a trigger's definition names, which would stop
--- ordinary migrations. So the triggers name none, and `watch_layout` has the table's columns as
--- they were when the triggers were made. A renamed column is known by its number, and one that was
--- dropped and added again by its name.
+-- ordinary migrations. So the triggers name none. Instead, the table `watch_layout` stores each
+-- watch's *layout*: the numbers (`attnum`), names and types that its table's columns had when the
+-- triggers were made. A renamed column is then found by its number, and one that was dropped and
+-- added again by its name.
 --
 -- The exception is a watch with `named_only`, whose speed comes from naming its columns.
 
@@ -32,9 +33,12 @@ create or replace function {schema}.watch_keep_layout(watch_id integer, relation
 $$;
 
 -- Returns whether the column numbers of the stored layout, `kept`, still apply to the table's
--- present one, `live`. A restore closes the gaps that dropped columns have left, and may by chance
--- give the table its former OID. Such a table has fewer columns than the highest number in `kept`,
--- or a column where `kept` has a gap.
+-- present one, `live`. They may not after the restore of a dump, which closes the gaps that dropped
+-- columns have left: 1, 3 and 4 become 1, 2 and 3.
+--
+-- A restored table usually has another OID, but may by chance get its former one. So two more signs
+-- of renumbering are checked: the table has never had as many columns as the highest number in
+-- `kept` (4 in the example), or it has a column where `kept` has a gap (2).
 create or replace function {schema}.has_same_numbers(
   kept {schema}.watch_layout, live {schema}.watch_layout) returns boolean
   language plpgsql stable as $$
@@ -61,8 +65,9 @@ begin
     return null;
   elsif {schema}.has_same_numbers(kept, live) then
     numbers := kept.numbers;
-  -- The table was restored. That keeps the order of the columns, so they are matched by position,
-  -- provided that the types are the same and no kept name has moved.
+  -- The numbers no longer apply, as after a restore. A restore keeps the order of the columns, so
+  -- they are matched by position. That requires the same types in the same order, and that no name
+  -- of `kept` is now at another position.
   elsif {schema}.watch_table(watch_id) = relation
       and kept.types = live.types[1:cardinality(kept.types)]
       and not exists (
@@ -70,11 +75,13 @@ begin
         where array_position(live.names, k.name) <> k.place) then
     numbers := live.numbers;
 
-    -- A column with another name may be a renamed one, or one that replaced the watched column
-    -- before the dump. The values of a replacement must not get into the events of a watch that
-    -- lists its columns. So another name counts as a rename only if the column has changed since
-    -- the restore. Its row in `pg_attribute` then has another `xmin` than that of the system column
-    -- `ctid`, which dates from the table's creation.
+    -- The column at a position may have another name than in `kept`. Either it was renamed, or the
+    -- watched column was dropped before the dump and this one has taken its position. If a watch
+    -- lists its columns, the values of an unlisted one must not get into its events.
+    --
+    -- So for such a watch, another name counts only if the column was altered after the restore,
+    -- and otherwise the number is null. An altered column's row in `pg_attribute` has another
+    -- `xmin` than the row of the system column `ctid`, which dates from the table's creation.
     if exists (
         select from {schema}.watch w
         where w.id = watch_numbers.watch_id and w.timer is null and w.all_columns is not true) then
@@ -97,10 +104,14 @@ begin
 end
 $$;
 
--- Returns the statements with which a trigger function begins. They end the call for an update of
--- no watched column, and raise an error if the function was made for columns that have changed
--- since. The trigger function catches that error, and regenerates itself. `names` maps the columns'
--- labels to their current names; see `watch_body.sql`.
+-- Returns the statements with which the trigger function of a watch or a timer begins. They return
+-- at once from an update that has changed no watched column. They raise an error if the table's
+-- columns are no longer those for which the function was generated. The trigger function catches
+-- that error, and regenerates itself.
+--
+-- `w.bound` has the columns that the watch reads, and `w.columns` the watched ones, both under the
+-- names that they had when the watch was made. `names` maps those names to the current ones, and
+-- lacks the dropped columns.
 create or replace function {schema}.watch_opening(w {schema}.watch, relation regclass, names jsonb)
   returns text language plpgsql stable as $$
 declare
@@ -155,8 +166,10 @@ begin
 end
 $$;
 
--- Gives a healthy watch of version 0.3.0 or earlier the triggers that name no columns. If its table
--- is in use, or this role may not change them, that is left to `rewatch`.
+-- Replaces the triggers that version 0.3.0 or earlier has made, which name columns, with triggers
+-- that name none. `migrate` calls it through `watch_renew`. It leaves a watch to `rewatch` if the
+-- watch has a fault or is too old to have `bound`, if its table is in use, or if this role may not
+-- alter that table.
 create or replace function {schema}.watch_free_columns(watch_id integer) returns void
   language plpgsql set lock_timeout = '50ms' as $$
 declare

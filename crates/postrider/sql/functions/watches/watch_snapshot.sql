@@ -1,19 +1,22 @@
--- Snapshots: an event for each row that a watched table already has, in pieces along its primary
--- key.
+-- Records an event for each row that a watched table already has, since triggers report only later
+-- changes. This is the watch's *snapshot*, which has nothing to do with a transaction's snapshot.
+-- It reads the table along its primary key, in *pieces* of one transaction each. The caller repeats
+-- `snapshot_piece`, at the end of this file, until the snapshot has finished.
 --
 -- A piece locks each row in share mode, records it, and commits with its position. A writer of that
 -- row has either committed before the piece, or gets its event's seq after it. So a row's last
--- event always has its last state. Rows that are inserted behind the position get their events from
--- the watch's triggers.
+-- event always has its last state. A row that is inserted where the snapshot has already passed
+-- gets its event from the watch's triggers.
 --
--- A piece waits only for the lock on its first row, when it has locked no other. It ends before the
--- next row that another transaction has locked.
+-- A piece must not keep rows locked while it waits for another row. So it waits only for its first
+-- row, and ends before the next one that another transaction has locked.
 --
 -- The position is a row of `watch_snapshot`, passed around as `s`. Its `after_key` is the primary
 -- key of the last row read. Its `last_value` is the highest value that the key's first column had
 -- at the start, where the snapshot ends.
 --
--- The snapshot of a timer sets the rows' jobs instead of recording events.
+-- A parameter `w` is the watch's row, and `names` is the result of `watch_names`. The snapshot of a
+-- timer sets the rows' jobs instead of recording events.
 
 -- Returns the columns of a table's primary key, with quoted names. `compares` is a format string
 -- that compares the column of the row `new` with a value, such as
@@ -23,6 +26,8 @@
 create or replace function {schema}.snapshot_key(relation regclass)
   returns table (place bigint, name text, compares text) language sql stable as $$
   select k.place, quote_ident(a.attname),
+    -- The result is itself a format string, so `%%s` leaves a `%s` in it, and a `%` in a name is
+    -- doubled.
     format('new.%s::%s operator(%s.%%s) %%s::%2$s',
       replace(quote_ident(a.attname), '%', '%%'),
       replace(format_type(t.id, -1), '%', '%%'),
@@ -76,7 +81,7 @@ begin
     prefix := prefix || ' and ' || format(compares[place], '=', quote_literal(s.after_key[place]));
   end loop;
 
-  -- Reads the lowest $1 keys of each range, and keeps the lowest $1 of them all.
+  -- Reads the lowest keys of each range, and keeps the lowest of them all. $1 is `keys_max`.
   execute (
     select format(
       'select to_jsonb(array(select array[%s] from (select * from (%s) k order by %s limit $1) k))',
@@ -91,8 +96,9 @@ begin
 end
 $$;
 
--- Raises PR010 if a backlog may be over half its limit. A snapshot leaves the other half to the
--- application's own events. Every event since the last measurement counts as part of the backlog.
+-- Raises PR010 if the backlog of the type, or of one of the tenants, may be over half its limit. A
+-- snapshot leaves the other half to the application's own events. `l.backlog` was measured when the
+-- events' sequence stood at `l.counted_seq`. To be safe, every event since then is added to it.
 create or replace function {schema}.check_snapshot_room(type text, tenants text[]) returns void
   language sql as $$
   select {schema}.refuse('PR010', l.scope, 'the backlog is over half its limit')
@@ -103,7 +109,8 @@ create or replace function {schema}.check_snapshot_room(type text, tenants text[
 $$;
 
 -- Records the events of a piece. Like the events of triggers, they are never refused for violating
--- their type's schema. The transaction must already have its id, as in `record`.
+-- their type's schema. The relay's watermark requires that a transaction has its id before it draws
+-- a `seq`. The caller's has one, because it has locked the rows.
 create or replace function {schema}.snapshot_record(
   w {schema}.watch, subjects text[], keys text[], tenants text[], payloads jsonb[])
   returns void language plpgsql as $$
@@ -126,11 +133,17 @@ begin
 end
 $$;
 
--- Opens a cursor that locks each row of `keys` as it is fetched, and skips those that others have
--- locked. Only the first row is waited for, before this function returns. The cursor's `data` is
--- null for a row that is locked or gone. It is also null for any row but the first that has a value
--- of 64 kB or more, so that no other row stays locked while that value is read. Unless `whole` is
--- set, `data` omits the column values.
+-- Opens a cursor with one row for each of `keys`: that primary key as `position`, and the
+-- `subject`, `key`, `tenant` and `data` of its event. The cursor locks each table row as it is
+-- fetched, without waiting. Only the first row is waited for, before this function returns. Unless
+-- `whole` is set, `data` omits the column values.
+--
+-- A null `data` tells the caller to end the piece before that row. It has three causes:
+--
+-- - Another transaction has locked the row.
+-- - The row is gone.
+-- - The row's event would carry a value of 64 kB or more, and the row is not the first. It is left
+--   to be the first of the next piece, so that no other row stays locked while that value is read.
 create or replace function {schema}.snapshot_cursor(
   w {schema}.watch, relation regclass, names jsonb, keys jsonb, whole boolean, out rows refcursor)
   language plpgsql as $$
@@ -154,6 +167,7 @@ begin
     event.data := {schema}.timer_expression(w, relation, names, 'new', whole);
   end if;
 
+  -- $1 is `keys`, a JSON array in which each primary key is an array of texts.
   open rows no scroll for execute format(
     'select k.position, r.*
     from jsonb_array_elements($1) with ordinality k(position, place) left join lateral (
@@ -186,12 +200,13 @@ declare
   one record;
   last_key jsonb;
 begin
+  -- The first row is locked by now, and its writers wait. So any further wait must be short.
   perform set_config('lock_timeout', '20ms', true);
 
   for place in 1..rows_max loop
     fetch rows into one;
-    -- The cursor has a row for each key, so it runs out only at the end of the snapshot. Null data
-    -- ends just this piece; see `snapshot_cursor`.
+    -- The cursor runs out only if fewer than `rows_max` keys were left, which ends the snapshot. A
+    -- row with null data ends just this piece; see `snapshot_cursor`.
     s.finished_at := case when not found then clock_timestamp() end;
     exit when one.data is null;
     if not {schema}.is_short(one.data) and {schema}.watch_is_large(one.data) then
@@ -236,6 +251,8 @@ create or replace function {schema}.snapshot_position(
   returns {schema}.watch_snapshot language plpgsql as $$
 declare
   key text[] := {schema}.watch_key(relation);
+  -- A hash of all that the events and their order depend on. `s.definition` has the hash with which
+  -- the snapshot has started, or null if it is new or must start over.
   definition bytea := sha256(convert_to(
     jsonb_build_array(w.subject, w.key, w.tenant, w.columns, w.include,
       array(select k.compares from {schema}.snapshot_key(relation) k order by k.place))::text,
@@ -302,7 +319,8 @@ create or replace function {schema}.snapshot_advance(
 declare
   names jsonb := {schema}.watch_names(w, relation);
 
-  -- A piece fills at most a quarter of the smallest backlog limit that may apply.
+  -- A piece fills at most a quarter of the smallest backlog limit that may apply: that of the type,
+  -- and those of all tenants if the watch has a tenant. Null, here and below, means no limit.
   within_limits integer := (
     select min(l.backlog_max) / 4
     from {schema}.backlog_limit l
@@ -325,6 +343,7 @@ begin
   -- 0 records that one row without its values.
   foreach rows_max in array '{500,50,5,1,0}'::integer[] loop
     begin
+      -- Checks the type's backlog before any row is locked. The rows' tenants are not known yet.
       perform {schema}.check_snapshot_room(w.type, '{}');
       s := {schema}.snapshot_rows(w, relation, names, s,
         greatest(least(rows_max, within_limits, within_time), 1), rows_max > 0); -- rows_max, whole

@@ -1,8 +1,12 @@
--- The state of each watch: the one check behind lists, alerts and the doctor.
+-- Finds out whether a watch or a timer still works, since its table may have been altered, replaced
+-- or dropped at any time. `watch_states` is the one check behind lists, alerts and the doctor.
+--
+-- A parameter `w` is the watch's row. A column's *label* is the name that it had when the watch was
+-- made, which events keep using. `names`, from `watch_names`, maps each label to the column's
+-- current name, and lacks the dropped columns.
 
--- Returns the most serious fault of a watch, or nulls. `relation` is the result of `watch_table`.
--- `names`, from `watch_names`, maps each column's *label*, the name that events use for it, to its
--- current name. `Fault` in `src/model/capture.rs` explains each fault.
+-- Returns the most serious fault of a watch, or nulls. `relation` is the table that has its
+-- triggers, or null if none has. `Fault` in `src/model/capture.rs` explains each fault.
 create or replace function {schema}.watch_fault(
   w {schema}.watch, relation regclass, names jsonb, out fault text, out detail text)
   language plpgsql stable as $$
@@ -26,11 +30,14 @@ begin
   select * into fault, detail
   from {schema}.trigger_fault(relation, {schema}.watch_function(w.id) || '()', 60);
 
-  -- The other faults, the most serious first. Each has a detail only if it applies.
+  -- The other faults, the most serious first. The third value of each row is the fault's detail,
+  -- which is null unless the watch has that fault.
   if fault is null then
     select f.fault, f.detail into fault, detail
     from (values
-      -- A timer's kind is gone, or was declared again after the timer and so has lost its jobs.
+      -- A timer has lost its jobs, because its job kind was deleted. Either the kind is still gone,
+      -- and the comparison is null. Or it was declared again after the timer was set, and the
+      -- comparison is false. `is not true` covers both.
       (0, 'kind_deleted', case
         when w.timer is not null
           and (({schema}.timer_kind({schema}.timer_kind_name(w))).created_at <= w.watched_at)
@@ -38,7 +45,8 @@ begin
           then {schema}.timer_kind_name(w)
         end),
 
-      -- A template or a timer has lost its column.
+      -- A template, such as `order:{id}`, names a column that is gone. Or the column of a timer,
+      -- `w.columns[1]`, is gone or no longer has a type for times.
       (1, 'column_lost', (
         select string_agg(distinct c.label, ', ')
         from (
@@ -50,12 +58,12 @@ begin
             and {schema}.timer_time_expression(w, relation, names, 'new') is null
         ) c(label))),
 
-      -- A BEFORE trigger may change a column that an update does not name, which `named_only`
-      -- misses.
+      -- With `named_only`, the watch sees only updates that name a watched column. It misses the
+      -- changes that a BEFORE trigger makes in other updates.
       (2, 'changed_first', case when w.named_only and w.all_columns is not true
         then {schema}.watch_changers(relation) end),
 
-      -- A new column has the name under which events still report a renamed one.
+      -- A new column has the label of a renamed one: `a` was renamed to `b`, and another `a` added.
       (3, 'name_reused', (
         select string_agg(p, ', ')
         from unnest(present) p
@@ -78,9 +86,9 @@ begin
         from unnest(w.columns) c
         where w.all_columns is not true and not names ? c)),
 
-      -- `all_columns` is null if an older release has made the watch. All columns were probably
-      -- meant if it lists the table's first columns in their order. The later ones are then
-      -- untracked.
+      -- `all_columns` is null if an older release has made the watch, which did not store whether
+      -- all columns were meant. They probably were if the watched ones are the table's first. So if
+      -- (a, b) are watched and the table now has (a, b, c), this reports that c is not tracked.
       (7, 'not_followed',
         case when w.all_columns is null and watched = present[1:cardinality(watched)]
           then nullif(array_to_string(present[cardinality(watched) + 1:], ', '), '') end)
@@ -91,7 +99,8 @@ begin
 end
 $$;
 
--- Returns whether some change to a watch's table records no event, or an incomplete one.
+-- Returns whether some change to a watch's table records no event, or an incomplete one. That is so
+-- with every fault but the four that are named here.
 create or replace function {schema}.watch_misses_changes(w {schema}.watch, names jsonb)
   returns boolean language sql stable as $$
   select coalesce(f.fault not in ('nullable', 'renamed', 'dropped', 'not_followed'), false)
@@ -123,8 +132,16 @@ create or replace function {schema}.watch_states()
   left join pg_namespace n on n.oid = c.relnamespace
 $$;
 
--- Returns those of a watch's columns that have another type by now, or were dropped and perhaps
--- added again. Their values may have changed without a trigger firing.
+-- Returns the columns of a watch whose values a migration may have changed without a trigger
+-- firing. A timer must then compare its rows with their jobs again.
+--
+-- `kept` describes the table's columns as they were when the triggers were made, and `live` as they
+-- are now; see `watch_layout.sql`. `k` is one column of `kept`, and `w.bound` lists those that the
+-- watch reads. Such a column is returned in two cases:
+--
+-- - It `is_dropped`: no column has its number any more, although a new one may have its name. This
+--   is false if a restore may have renumbered the columns, which `has_same_numbers` tells.
+-- - Its label now stands for a column of another type, or for none.
 create or replace function {schema}.watch_altered_columns(w {schema}.watch, relation regclass)
   returns table (label text, is_dropped boolean) language sql stable as $$
   select k.name, c.is_dropped

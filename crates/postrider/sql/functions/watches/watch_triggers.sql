@@ -1,13 +1,20 @@
--- Installs the triggers of a watch or a timer. Adoptions use `replace_triggers` and `await_table`
--- too.
+-- Installs the triggers of a watch or a timer on the application's table. `declare_watch`,
+-- `set_timer` and `rewatch` do that through `watch_put`. Adoptions use `replace_triggers` and
+-- `await_table` too.
+--
+-- A parameter `w` is the row of `watch` that is to be installed. `w.columns` has the watched
+-- columns, and `w.bound` all that it reads, which include the primary key and those of templates.
 
 -- Returns the statements that install a watch, in order. Child tables need their own triggers;
 -- PostgreSQL clones them for partitions.
 --
--- A watch whose triggers stay the same is replaced in place. pg_dump lists objects from its
--- snapshot but reads their definitions later, and for a dropped one it writes a dump that cannot be
--- restored. Changed triggers are dropped all the same: that dump would pair them with the old
--- function, and would restore a watch that misses changes.
+-- How an existing watch is replaced matters to a pg_dump that runs meanwhile, which lists objects
+-- from its snapshot but reads their definitions later:
+--
+-- - If the triggers stay the same, they and the function are replaced in place. Dropping them would
+--   make pg_dump write a dump that cannot be restored.
+-- - If the triggers change, they are dropped all the same. Otherwise the dump would have the new
+--   triggers with the old function, and would restore a watch that misses changes.
 create or replace function {schema}.watch_statements(w {schema}.watch, relation regclass)
   returns text[] language sql stable as $$
   with recursive tree(id) as (
@@ -37,7 +44,8 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
         end,
         w.id) as trigger_prefix,
 
-      -- Only `named_only` names columns in a trigger; see `watch_layout.sql`.
+      -- Null unless the watch has `named_only` and lists its columns. Other triggers name no
+      -- column, because PostgreSQL would then refuse to drop or retype it; see `watch_layout.sql`.
       case when w.named_only and w.all_columns is not true
         then w.columns || {schema}.watch_key(relation) end as named_columns
     from pg_namespace s
@@ -112,7 +120,8 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
   )
 
   select case
-    -- The triggers come first: they wait for the writers, which may be repairing the function.
+    -- Replacing a trigger locks the table, and so waits for its writers. That must come first,
+    -- because a writer may itself be replacing the function, in `watch_mend`.
     when is_in_place then of_triggers || of_function
     else array(
         select format('drop function %s cascade', function)
@@ -122,8 +131,10 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
   from names cross join change cross join statements
 $$;
 
--- Makes the triggers of a function fire always where `firing`, from `trigger_firing`, says so. Only
--- warns if this role may not change that.
+-- Repeats `enable always trigger` for the new triggers of a function. `firing` is what
+-- `trigger_firing` has returned for the former ones: for each table and type of trigger whether it
+-- fired always, and under `others` the answer for any that is not listed. Only warns if this role
+-- may not alter the table.
 create or replace function {schema}.restore_firing(function text, firing jsonb) returns void
   language plpgsql as $$
 declare
@@ -170,14 +181,17 @@ $$;
 create or replace function {schema}.watch_put(w {schema}.watch, relation regclass) returns void
   language plpgsql as $$
 begin
-  -- An unfinished snapshot starts over if the triggers were faulty or off, which a null
-  -- `definition` tells `snapshot_position`. The `case` spares finished snapshots the check.
+  -- The watch's snapshot of the existing rows may be unfinished. If the former triggers have missed
+  -- changes, the rows that it has recorded may be outdated, so it must start over. A null
+  -- `definition` tells `snapshot_position` so. The `case` spares finished snapshots the check.
   update {schema}.watch_snapshot s set definition = null
     from {schema}.watch stored
     where s.watch_id = w.id and stored.id = w.id
       and case when s.finished_at is null
         then {schema}.watch_misses_changes(stored, {schema}.watch_names(stored, relation)) end;
 
+  -- If `w` replaces a timer, notes which times are owed a job while the old options are still
+  -- stored.
   perform {schema}.timer_hand_over(w, relation)
     from {schema}.watch stored
     where stored.id = w.id and stored.timer is not null;
@@ -185,9 +199,12 @@ begin
   perform {schema}.replace_triggers({schema}.watch_function(w.id) || '()',
     {schema}.watch_statements(w, relation));
 
-  -- Stores the present names of all renamed tables, because another table may now use an old name.
-  -- A watch whose table was replaced keeps the stored name, and with it the fault `replaced`, until
-  -- `w` is a watch of the new table for the same type.
+  -- Stores the present name of every watched table that was renamed, because the table of `w` may
+  -- have taken its old name, and a name can be stored only once for a type.
+  --
+  -- The exception is a watch with a *successor*, which is an unwatched table that has taken its
+  -- table's name. That watch keeps the old name, by which `watch_fault` reports it as `replaced`.
+  -- The exception ends when `w` is a watch of that successor for the same type.
   update {schema}.watch renamed set schema_name = n.nspname, table_name = c.relname
     from {schema}.watch stored
     cross join lateral {schema}.watch_table(stored.id) t(id)

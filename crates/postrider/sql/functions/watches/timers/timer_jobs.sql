@@ -1,4 +1,6 @@
--- Sets, moves and cancels the job of a row that a timer tracks.
+-- Sets, moves and cancels the job of a row that a timer tracks. The timer's trigger calls these
+-- functions in the writer's transaction: `timer_move` for a plain change of the time, and otherwise
+-- `timer_change`, at the end of this file. `timer_rows.sql` calls them for existing rows.
 --
 -- These functions get a row as its *description*, a JSON object. The parameter `followed` describes
 -- the row as it is, and `former` as it was before a change.
@@ -8,17 +10,19 @@
 --   arguments, key, tenant  those of its job
 --   deadline                when its job expires, if it does
 --
--- The job is unique by `ids`, so each row has an entry in `unique_key`. The job's header
--- `postrider-timer` has the time for which it was set. The unique key *remembers* that time too,
--- because it outlasts the job's history.
+-- The job is unique by `ids`, so each row has an entry in `unique_key`, its *unique key*. The job's
+-- header `postrider-timer` has the time for which it was set. The unique key *remembers* that time
+-- too, because it outlasts the job's history. A job is *waiting* if it is pending and has stored no
+-- step. Only such a job is ever moved or cancelled.
 --
 -- The row's lock makes its writers take turns. A writer locks the job too, so an engine claims the
 -- job either after the writer's commit, or before the writer's lock. A job that was claimed first
 -- is left alone, and the writer sets a new one. `tests/it/worlds/timer.world` tries each order.
 --
--- A key that has come with a moved tenant is stored under a *portable* hash, because a kind has
--- another id in each database. That hash is made from the name that the kind had first, which is
--- `former_names[1]` after a rename.
+-- A unique key is stored under a hash of the kind's id and the row's `ids`. But a kind has another
+-- id in each database, so a unique key that has come with a moved tenant is stored under a
+-- *portable* hash. That is made from the name that the kind had first, which is `former_names[1]`
+-- after a rename.
 
 -- Returns the name of a timer's job kind.
 create or replace function {schema}.timer_kind_name(w {schema}.watch) returns text
@@ -54,14 +58,17 @@ end
 $$;
 
 -- Returns what makes a row's job unique, as `unique_identity` does for other jobs. No `enqueue` can
--- have the same. It lacks the tenant, so that a row still finds its job after that has changed.
+-- produce the same value. The tenant is left empty, so that a row still finds its job after its
+-- tenant has changed.
 create or replace function {schema}.timer_identity(followed jsonb) returns jsonb
   language sql stable as $$
   select jsonb_build_array('', 'timer', followed -> 'ids')
 $$;
 
--- Returns when a row's job is due, or null if it needs none. Times such as `infinity` and the year
--- 9999 stand for never. A time in the past is due now, so that the job does not count as delayed.
+-- Returns when a row's job is due, or null if it needs none. A time that is null, or 100 years or
+-- more ahead, such as `infinity`, stands for never. A due time in the past becomes now, so that the
+-- job does not count as delayed. The first branch keeps a very old time from overflowing in the
+-- sum.
 create or replace function {schema}.timer_due_at(followed jsonb, shift interval)
   returns timestamptz language sql stable as $$
   select case
@@ -159,7 +166,8 @@ begin
     perform from {schema}.job j where j.id = candidate_id and j.state = 'pending' for no key update;
     continue when not found;
 
-    -- A statement of its own sees the steps that the job has stored before it could be locked.
+    -- The job may have run and stored a step while the lock above was awaited. Only a new
+    -- statement, with its new snapshot, sees that step.
     perform from {first_stored_step(job_id => candidate_id)};
     if not found then
       waiting := waiting || candidate_id;
@@ -198,16 +206,17 @@ declare
   is_moving boolean := {schema}.tenant_is_moving(followed ->> 'tenant');
   was_waiting boolean;
 begin
-  -- The transaction's snapshot may be too old to show the row's unique key. To find out, this
-  -- inserts a placeholder with the job id 0, which raises a serialization failure if a hidden key
-  -- exists. Otherwise the placeholder is deleted again.
+  -- The transaction's snapshot may be too old to show the row's unique key, and the job would then
+  -- silently stay. To find out, this inserts a placeholder with the job id 0, which raises a
+  -- serialization failure if a hidden key exists. Otherwise the placeholder is deleted again.
   if ids is null and current_setting('transaction_isolation') <> 'read committed' then
     insert into {schema}.unique_key (hash, job_id, enqueued_at, looked_at)
       values (own_hash, 0, now(), now()) on conflict do nothing;
     delete from {schema}.unique_key u where u.hash = own_hash and u.job_id = 0;
   end if;
 
-  -- The job may still be on its way from another database, and is then cancelled on arrival.
+  -- If the row's tenant is moving to this database, its job may still be on the way. This notes
+  -- that the job is to be cancelled on arrival.
   if is_moving and ({schema}.tenant_moving()).is_target then
     {cancel_arriving_job(
       portable_hash => {schema}.unique_hash(to_jsonb(coalesce(kind.former_names[1], kind.name)),
@@ -226,8 +235,9 @@ begin
 end
 $$;
 
--- Cancels up to `jobs_max` of the waiting jobs that a kind's timer has set for later than `after`.
--- Returns how many it has looked at.
+-- Cancels the waiting jobs that a kind's timer has set, and that are due later than `after`. It
+-- looks at up to `jobs_max` of them, or at all if that is null, and returns how many it has looked
+-- at.
 create or replace function {schema}.timer_cancel_all(
   kind text, reason text, after timestamptz, jobs_max integer) returns integer
   language plpgsql set enable_seqscan = off set jit = off as $$
@@ -253,7 +263,9 @@ declare
   at timestamptz := clock_timestamp();
   new_id bigint;
 begin
-  -- The lock comes before the id, as in `enqueue`.
+  -- Takes the insert's table lock before drawing the id, which is the job's place in an ordered
+  -- lane. Otherwise the job could get ahead of those that the end of a tenant's move renumbers
+  -- under its own lock; see `enqueue`.
   lock table only {schema}.job in row exclusive mode;
   new_id := nextval('{schema_in_literal}.job_id_seq');
 
@@ -298,9 +310,9 @@ begin
 end
 $$;
 
--- Wakes the engines for a job that is due now. As in `enqueue`, it notifies only if a relay is
--- asleep, which is when the shared lock cannot be had. Jobs that are due later are found by
--- polling.
+-- Wakes the engines for a job that is due now. It notifies only if a relay is asleep. Such a relay
+-- holds the wake lock, so that the try to share it fails; see `wake_relay`. Jobs that are due later
+-- are found by polling.
 create or replace function {schema}.timer_wake() returns void language plpgsql as $$
 begin
   if current_setting('postrider.wake', true) is distinct from 'off'
@@ -320,7 +332,8 @@ $$;
 create or replace function {schema}.timer_move(kind_name text, followed jsonb, due timestamptz)
   returns boolean language plpgsql as $$
 declare
-  -- The job as it was found without steps. It is moved only if its `xmin` is still the same.
+  -- The job that can be moved, or nulls if there is none. It is found without a lock, and may run
+  -- and store a step before the update. So it is moved only if its `xmin` is still the same.
   seen record;
   moved record;
   row_time timestamptz := followed ->> 'time';
@@ -328,6 +341,8 @@ declare
   kept timestamptz := {schema}.timer_kept_until(row_time, due);
   new_idempotency_key uuid;
 begin
+  -- The job must be the row's only one (no `earlier_job_ids`), be pending and untried, have the
+  -- row's key and tenant, and have no step.
   select j.id, j.xmin, j.headers ->> 'postrider-timer' as time into seen
     from {schema}.job j
     where j.id = (
@@ -500,8 +515,8 @@ begin
   -- the timer's snapshot has not reached the row yet.
   needs_job := is_new_time or served_by is null and due > clock_timestamp();
 
-  -- The former job is cancelled if the row needs none any more, or has another primary key. With
-  -- another key, a job that was waiting is set again under that key.
+  -- The former job is cancelled if the row needs none any more, or has another primary key. In the
+  -- second case, a job that was waiting is set again below, under the new primary key.
   if former is not null and (due is null or former -> 'ids' <> followed -> 'ids') then
     needs_job := {schema}.timer_cancel(kind, former,
       case

@@ -1,7 +1,16 @@
--- Compares the rows of a timer's table with their jobs: the snapshot mends what differs, and the
--- doctor reports it. `timer_jobs.sql` explains a row's description, the parameter `followed`.
+-- Compares the rows of a timer's table with their jobs. The triggers do not see the rows that were
+-- there before the timer, or the changes made while they were off. Three things check for those:
 --
--- A row's `unique_key` remembers the time for which it last got a job, until 31 days after that
+-- - The *snapshot* reads all rows, in pieces, and mends their jobs (`timer_cover_piece`).
+-- - The *sweep* then reads the jobs, and cancels those whose rows are gone (`timer_sweep`).
+-- - The doctor compares a sample, and only reports what differs (`timer_compare`).
+--
+-- A parameter `w` is the timer's row of `watch`. `followed` is the *description* of a table's row,
+-- a JSON object that `timer_jobs.sql` explains. A row's *time* is the value of the timer's column.
+-- Its job is due at that time plus the timer's *shift*, which may be negative.
+--
+-- A row without a job may have missed its job, or may have had it already. To tell which, the row's
+-- entry in `unique_key` remembers the time for which it last got a job, until 31 days after that
 -- time has passed. A row that has another time is owed a job, except where the timer's *bounds* in
 -- `watch_snapshot` say otherwise:
 --
@@ -35,6 +44,8 @@ create or replace function {schema}.timer_memory_form(w {schema}.watch, relation
 $$;
 
 -- Returns whether other columns have become the primary key since a timer's triggers were made.
+-- That is so if the key has a column that the timer did not read then, or one that was dropped and
+-- added again.
 create or replace function {schema}.timer_has_other_key(w {schema}.watch, relation regclass)
   returns boolean language sql stable as $$
   select not {schema}.watch_key(relation) <@ array(
@@ -59,8 +70,13 @@ begin
   bounds.since := greatest(coalesce(bounds.since, passed), now() - {schema}.timer_expiry(w));
   bounds.forgotten_from := coalesce(bounds.forgotten_from, bounds.since);
 
-  -- Unique keys of another form cannot be found, so all that has fallen due is forgotten then. A
-  -- new type of the time alone does no harm, because `timer_judge` allows for it.
+  -- The forgotten range ends at the latest of these:
+  --
+  -- - Its stored end.
+  -- - The times of 30 days ago, since unique keys do not remember much longer.
+  -- - The latest time that has fallen due, if the stored form is missing or outdated, or the table
+  --   has another primary key. The rows then cannot find their unique keys. A new type of the time
+  --   alone does not count, because `timer_judge` allows for it.
   bounds.forgotten_until := greatest(
     bounds.forgotten_until,
     passed - interval '30 days',
@@ -113,7 +129,8 @@ begin
     return;
   end if;
 
-  -- The key of a tenant that has moved here is under its portable hash, until a write adopts it.
+  -- Finds the row's unique key. One that has come with a moved tenant is stored under a hash of the
+  -- kind's first name instead of its id, until `timer_job_ids` gives it this database's hash.
   select u.job_id, u.timer_time into newest_id, remembered
     from {schema}.unique_key u
     where u.hash = any(array[
@@ -131,8 +148,10 @@ begin
   verdict := case
     when has_time and {schema}.timer_is_near(remembered, row_time, tolerance) then 'served'
 
-    -- The column has a new type. PostgreSQL converts in the zone of the migration's session, which
-    -- need not be the timer's. A date also loses the time of day, so it may be 27 + 24 hours off.
+    -- The column has a new type, and no job is waiting (`is_waiting` is null if the row has no
+    -- unfinished job). A time that differs from the remembered one only by the conversion must not
+    -- run again. PostgreSQL converts in the zone of the migration's session, which need not be the
+    -- timer's. A date also loses the time of day, so it may be 27 + 24 hours off.
     when has_time and is_waiting is not true and new_time_type is not null
       and case new_time_type
         when 'date' then {schema}.timer_is_near(remembered, row_time, '51 hours')
@@ -143,7 +162,8 @@ begin
     when is_waiting then
       case when has_time and row_time >= bounds.since then 'outdated' else 'needless' end
 
-    -- A job that fell due before its tenant arrived was the other database's to run.
+    -- The time is within the bounds, and not in the forgotten range. Its job also falls due after
+    -- the tenant's arrival: an earlier one was the other database's to run.
     when has_time
       and row_time >= bounds.since
       and row_time >= arrival - {schema}.timer_shift(w)
@@ -155,9 +175,10 @@ begin
 end
 $$;
 
--- Returns the time of a job whose unique key remembers none, as when version 0.3.0 has set it.
--- Returns null for a job that the timer has cancelled, which has not served its time. An erased job
--- has lost its header, and counts as having the `assumed` time.
+-- Returns the time for which a job was set, from its header. This serves for a unique key that
+-- remembers none, such as one from version 0.3.0. Returns null if the job is gone, or if the timer
+-- has cancelled it (as 'obsolete' or 'replaced'), since its time then had no run. An erased job has
+-- lost its header, and counts as having the `assumed` time.
 create or replace function {schema}.timer_time_of_job(job_id bigint, assumed timestamptz)
   returns timestamptz language plpgsql stable as $$
 begin
@@ -185,7 +206,8 @@ begin
     judged := {schema}.timer_judge(kind, w, bounds, description);
     continue when judged.verdict = 'exempt';
 
-    -- Adopts a unique key that has come with a moved tenant, which `timer_job_ids` does in passing.
+    -- Called only for its side effect: it gives this database's hash to a unique key that has come
+    -- with a moved tenant.
     perform {schema}.timer_job_ids(kind, description) where judged.newest_id is not null;
     due := {schema}.timer_due_at(description, {schema}.timer_shift(w));
 
@@ -193,6 +215,7 @@ begin
       perform {schema}.timer_adjust(kind, description, due, judged.newest_id);
     elsif judged.verdict = 'needless' then
       perform {schema}.timer_cancel(kind, description, 'its row has changed');
+    -- An outdated job is moved if it can be, and otherwise replaced. A missing one is inserted.
     elsif judged.verdict = 'missing'
         or not {schema}.timer_move(kind.name collate "default", description, due) then
       perform {schema}.timer_replace(kind, description, due, true, true); -- needs_job, is_new
@@ -234,8 +257,9 @@ begin
     into finds_row, key_texts
     from {schema}.snapshot_key(relation) k;
 
-  -- The subquery in `coalesce` is null if the row is gone. Otherwise it tells whether the job is
-  -- untried, and the row's unique key names only other jobs.
+  -- The subquery in `coalesce` looks up the job's row. If there is none, it is null, and the job is
+  -- an orphan. If the row exists, the job is an orphan only if it is untried and the row's unique
+  -- key names only other jobs.
   --
   -- %1 is Postrider's schema, %2 the table, %3 the condition that finds the row of the job `j`, and
   -- %4 the texts of that row's key. $1 is `ids`, and $2 has the labels of the key's columns.
@@ -265,9 +289,10 @@ exception when data_exception then
 end
 $$;
 
--- Cancels the jobs whose rows have gone without a trigger firing, among the 2,000 jobs `after` an
--- id. Those that are due are left to run. Returns the id after which to go on, or null at the end.
--- If something is locked, it returns `after`, so that the same jobs are read again.
+-- Cancels the jobs whose rows have gone without a trigger firing. Each call reads the next 2,000
+-- jobs with ids above `after`, which is 0 at first. Jobs that are due are left to run. Returns the
+-- next call's `after`, or null at the end. If a job or the table is locked, it returns `after`
+-- unchanged, so that the same jobs are read again.
 create or replace function {schema}.timer_sweep(kind text, after bigint, out last bigint)
   language plpgsql
   set search_path = pg_catalog, pg_temp set row_security = off set lock_timeout = '50ms'
@@ -366,7 +391,7 @@ $$;
 --   outdated    the rows whose waiting job differs from them
 --   orphaned    the jobs whose rows are gone
 --   examples    the keys of up to five of these
---   has_memory  false if every time that has fallen due had to be taken for served
+--   has_memory  false if the timer cannot tell yet whether a past time has had its run
 create or replace function {schema}.timer_compare(watch_id integer, rows_max integer,
   out rows bigint, out is_whole boolean, out missing bigint, out overdue bigint,
   out outdated bigint, out orphaned bigint, out examples text[], out has_memory boolean)

@@ -1,8 +1,14 @@
--- Generates the trigger function of a timer, which hands the old and the new row to `timer_follow`.
+-- Generates the trigger function of a timer, which keeps each row's job at the time in one of the
+-- row's columns. That function turns the old and the new row into *descriptions*: JSON objects with
+-- the row's primary key as `ids`, its `time`, and what its job needs (see `timer_jobs.sql`). It
+-- hands them to `timer_follow`, at the end of this file.
 --
 -- Like the function of any watch, it calls no code of the table's owner, survives renames, and does
--- not fail a write. `timer_jobs.sql` explains the *description* of a row that it builds, and
--- `watch_expressions.sql` the parameters `names` and `row_name`.
+-- not fail a write.
+--
+-- A parameter `w` is the timer's row of `watch`, and `w.columns[1]` is its column. `names` maps the
+-- names that columns had when the timer was set to their current ones. `row_name` is `old` or
+-- `new`.
 
 -- Returns the expression for a row's time, or null if the timer's column is gone or no longer has a
 -- type for times.
@@ -78,7 +84,10 @@ begin
 end
 $$;
 
--- Returns the body of the trigger function.
+-- Returns the body of the trigger function. A truncation cancels all waiting jobs of the timer,
+-- which the arguments `'-infinity', null` say: whenever they are due, and without a limit. For any
+-- other change, the body describes the old row as `former` and the new one as `followed`. If a
+-- migration has broken those expressions, it asks `timer_describe` instead.
 create or replace function {schema}.timer_body(w {schema}.watch, relation regclass, names jsonb)
   returns text language sql stable as $$
   select format($body$
@@ -138,6 +147,7 @@ begin
 
   foreach has_time in array '{true,false}'::boolean[] loop
     begin
+      -- The expression refers to `new`, so the row $1 gets that alias.
       execute format('select %s from (select ($1).*) new',
           {schema}.timer_expression(w, relation, names, 'new', has_time))
         into description using changed;
@@ -169,8 +179,8 @@ create or replace function {schema}.timer_may_read(relation regclass) returns bo
   where postrider_table.oid = '{schema_in_literal}.watch'::regclass
 $$;
 
--- Describes the row that has these `ids` now, or returns null if there is none. Returns `assumed`
--- if the table, or some of its rows, may not be read.
+-- Describes the row that has the primary key `ids` now, or returns null if there is none. If the
+-- table or some of its rows may not be read, it returns `assumed`, the trigger's own description.
 create or replace function {schema}.timer_reread(watch_id integer, ids jsonb, assumed jsonb)
   returns jsonb language plpgsql set row_security = off as $$
 declare
@@ -235,7 +245,9 @@ begin
 
   kind := {schema}.timer_kind(kind_name);
   if kind.id is null then
-    -- The kind was deleted, unless the transaction's snapshot is too old to show the timer either.
+    -- Usually the kind was deleted, and there is nothing to do. But the transaction's snapshot may
+    -- be older than the kind, and then does not show the timer either. The row would silently get
+    -- no job, so the transaction must be repeated.
     if current_setting('transaction_isolation') <> 'read committed'
         and not exists (select from {schema}.watch w where w.id = watch_id) then
       raise serialization_failure

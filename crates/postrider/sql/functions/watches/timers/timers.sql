@@ -10,7 +10,10 @@
 --   timer    has `shift_ms`, `time_zone`, `include_past` and perhaps `expires_after_ms`
 --
 -- `timer_triggers.sql` generates the trigger function, which changes jobs through `timer_jobs.sql`.
--- `timer_rows.sql` gives jobs to the rows that exist already, or that changed without a trigger.
+-- `timer_rows.sql` is for the rows that exist already, or that changed without a trigger. There the
+-- timer's *snapshot* reads all rows and gives them their jobs, and its *sweep* then cancels the
+-- jobs whose rows are gone. The timer's *bounds*, in its row of `watch_snapshot`, say which past
+-- times the snapshot must leave without a job.
 
 -- Rejects a column that is not of a date or timestamp type.
 create or replace function {schema}.check_timer_column(relation regclass, name text) returns void
@@ -28,7 +31,7 @@ begin
 end
 $$;
 
--- Validates `before`, `after` or `expires_after`, and returns it in milliseconds.
+-- Validates `before`, `after` or `expires_after`, and returns it in milliseconds, or 0 for null.
 create or replace function {schema}.timer_span_ms(field text, span interval) returns bigint
   language plpgsql as $$
 begin
@@ -90,7 +93,9 @@ begin
 
   if found_kind.id is null or {schema}.is_own(kind) then
     perform {schema}.refuse_kind(kind, null);
-  -- A kind with an order is allowed only if each row has a key of its own.
+  -- A kind runs in order if it has `lane_on_failure`. That is allowed only if each row has a lane
+  -- of its own: the lanes must go by the job's key, and that key must contain the whole primary
+  -- key.
   elsif found_kind.lane_on_failure is not null
       and not (found_kind.lane_by = 'key'
         and {schema}.watch_key(relation) <@ {schema}.watch_parts(template)) then
@@ -104,7 +109,8 @@ begin
       'Make the key not deferrable.');
   end if;
 
-  -- A caller that does not know the setting, such as an older program, must not turn it off.
+  -- Null keeps the stored setting, so that a program that is older than `expires_after` does not
+  -- turn it off.
   if expires_after is null then
     select stored.timer -> 'expires_after_ms' into expires_after_ms
       from {schema}.watch stored
@@ -117,8 +123,10 @@ begin
     'include_past', coalesce(include_past, false),
     'expires_after_ms', nullif(expires_after_ms, 0)));
 
-  -- A kind has one timer, which keeps its id even if it gets another table. If only its triggers
-  -- are left, `capture_id` recognizes their function by its call of `timer_follow` with this kind.
+  -- A kind has one timer, which keeps its id even if it gets another table. The table may also have
+  -- the triggers of a timer whose row is missing, as after a schema-only restore. `capture_id`
+  -- recognizes their function by its call of `timer_follow` with this kind, and returns their id so
+  -- that they are replaced. Otherwise it returns a new id.
   w.id := coalesce(
     (select stored.id from {schema}.watch stored where stored.type = w.type),
     {schema}.capture_id('watch', relation, format('timer_follow(%L,', {schema}.timer_kind_name(w)),
@@ -127,9 +135,10 @@ begin
 end
 $$;
 
--- Starts a timer's snapshot over, by clearing its `definition`. The rows whose times had not passed
--- by `since` are then owed a job, as well as those that were owed one before. `timer_rows.sql`
--- explains the columns.
+-- Starts a timer's snapshot, or starts it over by clearing its `definition`. The snapshot will give
+-- jobs to the rows whose time or due time had not passed by `since`. So `now()` asks for the
+-- future, and `-infinity` for all of the past too. A stored bound that is earlier stays.
+-- `timer_rows.sql` explains the columns.
 create or replace function {schema}.timer_restart(watch_id integer, since timestamptz) returns void
   language sql as $$
   insert into {schema}.watch_snapshot as s (watch_id, since, forgotten_from, memory_form)
@@ -167,8 +176,9 @@ begin
   set since = case when has_other_table or has_other_column or has_other_kind
       then now() - {schema}.timer_lag(w) else bounds.since end,
     forgotten_until = bounds.forgotten_until,
-    -- Under another primary key, the rows of the same table no longer find their remembered times.
-    -- A null `memory_form` says so.
+    -- The entries of `unique_key` remember which times have had a job, and are found by primary
+    -- key. If the same table has another primary key, its rows no longer find theirs. A null
+    -- `memory_form` says so. In every other case it stays as it is.
     memory_form = case when has_other_table or not has_other_key then s.memory_form end
   where s.watch_id = w.id;
 end
@@ -312,7 +322,8 @@ create or replace function {schema}.timer_preview(
     key, tenant, time_zone, include_past, expires_after), relation)
 $$;
 
--- Cancels up to `jobs_max` waiting jobs of a deleted timer, and returns how many it has looked at.
+-- Cancels up to `jobs_max` waiting jobs of a deleted timer, or all if that is null, whenever they
+-- are due. Returns how many it has looked at.
 create or replace function {schema}.timer_clear(kind text, jobs_max integer) returns integer
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
