@@ -1,5 +1,7 @@
--- Adopts an application's own outbox table: its rows become events, and its old relay can stop.
--- Each step is a transaction, so an interrupted takeover can be resumed.
+-- Adopts an application's own outbox table: its rows become events, and its *old relay*, the
+-- program that has sent them so far, can stop. The commands under `postrider adopt` call these
+-- functions. Steps 1 to 3 are the *takeover*. Each call is a transaction, so an interrupted one can
+-- be resumed.
 --
 -- 1. `adopt_begin` waits for open inserts, and creates the trigger. From then on, new rows wait in
 --    `adoption_row`, so that they cannot overtake those that the old relay has not sent.
@@ -10,6 +12,10 @@
 -- 4. After `adopt_finish`, the table deletes each new row again as it commits.
 --
 -- A row that cannot become an event is *set aside*: it stays in `adoption_row` with its `problem`.
+--
+-- Writers queue behind a wait for a lock on their table, so `lock_timeout` keeps such waits short.
+-- After a timeout, the loops over `tries` call `await_table`, which sleeps before the next try, and
+-- raises an error after 20 seconds.
 --
 -- The other files of this folder have the parts:
 --
@@ -42,7 +48,8 @@ begin
         where k.id = a.id;
       if not found then
         insert into {schema}.adoption select (a).*;
-        -- `adopt_row` has chosen the id without drawing it, so the sequence must catch up.
+        -- The function `adopt_row` has chosen the id without `nextval`, so the sequence must catch
+        -- up.
         perform setval(s, greatest(a.id, pg_sequence_last_value(s)))
           from to_regclass('{schema_in_literal}.adoption_id_seq') s;
       end if;
@@ -58,8 +65,9 @@ end
 $$;
 
 -- Returns how many rows wait, counting up to 1,000. Rows wait in the order of `(is_new, id)`, so
--- the copied ones come before those from the trigger. Copied rows with ids up to `drained_to` are
--- done.
+-- the copied ones come before those from the trigger, which have `is_new`. Copied rows with ids up
+-- to `drained_to` are done. So `> (false, drained_to)` selects the other copied rows, and all new
+-- ones.
 create or replace function {schema}.adopt_waiting(adoption_id integer) returns bigint
   language sql as $$
   select count(*)
@@ -73,8 +81,9 @@ create or replace function {schema}.adopt_waiting(adoption_id integer) returns b
   ) waiting
 $$;
 
--- Takes the next step of a takeover. With `retries`, the step instead turns the rows that were set
--- aside back into waiting rows. Returns 'more' (call again now), 'done' or 'missing'.
+-- Takes the next step of a takeover. Returns 'more' (call again now), 'done' or 'missing'. The
+-- caller sets `retries` in its first call, which then only turns the rows that were set aside back
+-- into waiting rows.
 create or replace function {schema}.adopt_step(adoption_id integer, retries boolean) returns text
   language plpgsql set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO'
   set bytea_output = 'hex' set row_security = off set lock_timeout = '50ms' as $$
@@ -173,6 +182,7 @@ create or replace function {schema}.adopt_stalled(at timestamptz, count_max bigi
       select case
         when ({schema}.adopt_fault(a)).fault is not null then 'trigger'
         when aside.events > 0 then 'set_aside'
+        -- The takeover is unfinished if rows wait, or if the trigger still makes new rows wait.
         when (waiting.events > 0 or t.is_active and a.phase <> 'forwarding')
           and a.continued_at < at - interval '5 minutes'
           then 'interrupted'
@@ -259,7 +269,7 @@ declare
     select t.relation from {schema}.adoption k, {schema}.adopt_table(k) t where k.id = adoption_id);
   since timestamptz := clock_timestamp();
 begin
-  -- Most rows are deleted before writers are locked out.
+  -- With `discards`, most rows are deleted here, before dropping the trigger locks out writers.
   delete from {schema}.adoption_row r where r.adoption_id = adopt_undo.adoption_id and discards;
 
   for tries in 1..1000 loop
@@ -302,7 +312,7 @@ begin
   for statement in
     select {schema}.adopt_function_sql(a, t.relation)
     from {schema}.adoption a, {schema}.adopt_table(a) t
-    -- A function that was dropped would come back executable by every role.
+    -- A function that was dropped is left out. Created anew, it would be executable by every role.
     where t.relation is not null and to_regprocedure({schema}.adopt_function(a.id)) is not null
   loop
     execute statement;

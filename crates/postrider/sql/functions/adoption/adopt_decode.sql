@@ -1,8 +1,13 @@
--- Turns the fields of an outbox row into an event. `fields` is the mapping with its templates
--- filled in, as `adopt_fields_sql` builds it. The event `e` has the type of an `adoption_row`.
+-- Turns a row of an adopted outbox table into an event, without recording it. The entry point is
+-- `adopt_decode`, at the end, which the table's trigger, the takeover of older rows and the preview
+-- all call. Wolverine and MassTransit are .NET libraries, whose messages must first be unpacked.
 --
--- Nothing here writes, so catching an error takes no transaction id, and a writer may insert any
--- number of rows.
+-- `fields` is a JSON object with the values that the adoption takes from the row's columns, such as
+-- `id`, `type`, and `payload` or `bytes`; see `adopt_mapping.sql`. The event `e` has the type of an
+-- `adoption_row`.
+--
+-- Nothing here may write. Each block that catches errors is a subtransaction, and one that writes
+-- takes a transaction id. A writer that inserts many rows would take one for each.
 
 -- Reads an unsigned little-endian integer of four bytes.
 create or replace function {schema}.adopt_integer(bytes bytea, at integer) returns bigint
@@ -176,7 +181,8 @@ begin
 end
 $$;
 
--- Returns the event for a row, with a `problem` if `record` would refuse it. `origin` names the
+-- Returns the event for a row. An invalid row must not fail the application's insert, so any error
+-- about the row is caught at the end, and returned as the event's `problem`. `origin` names the
 -- table, and `seen_at` is the latest time that the event can have.
 create or replace function {schema}.adopt_decode(origin text, fields jsonb, seen_at timestamptz)
   returns {schema}.adoption_row language plpgsql as $$
@@ -234,9 +240,11 @@ begin
     e.headers := coalesce({schema}.adopt_headers((fields ->> 'headers')::jsonb), '{}') || e.headers;
   end if;
 
-  -- A typical row skips the full check. It has only mapped headers, whose names were checked with
-  -- the mapping, and whose values are short and free of control characters (which JSON prints with
-  -- a backslash). Its data is short, its type is not reserved, and it is not scheduled.
+  -- The full check of `record` is slow, so a typical row skips it. The parentheses describe such a
+  -- row, and the check runs if they are false or null. A typical row has only mapped headers, whose
+  -- names were checked with the mapping, and whose values are short and free of control characters
+  -- (which JSON prints with a backslash). It has short JSON data, its type is not reserved, and it
+  -- is not scheduled.
   if (fields ->> 'headers' is null
       and e.headers::text !~ '[\\\u007f-\u009f]'
       and pg_column_size(e.headers) < 2000
@@ -256,7 +264,8 @@ begin
   perform from {schema}.event_type t
     where t.type = e.type and (t.rules is null or {schema}.data_fit(e.data, t.broken, t.texts));
   if not found then
-    -- `check_unfit` would search for similar types, which is too slow to do for each row.
+    -- `check_unfit` would reject an undeclared type too. But it searches for a similar type to
+    -- suggest, which is too slow to do for each row.
     if e.type ~ '^[A-Za-z0-9_.-]{1,255}$'
         and not exists (select from {schema}.event_type t where t.type = e.type)
         and not (select s.undeclared_types from {schema}.setting s) then

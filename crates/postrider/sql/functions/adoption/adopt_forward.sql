@@ -1,7 +1,14 @@
--- Records outbox rows as events: new rows from the trigger, and waiting rows in chunks.
+-- Records the rows of an adopted outbox table as events. The table's trigger calls `adopt_forward`
+-- for each new row. During the takeover (see `adopt.sql`), `adopt_copy` collects the rows that were
+-- there before, and `adopt_drain` records the collected rows in chunks.
 --
--- A parameter `e` is a *decoded* row: the event that `adopt_decode` has made of it.
--- `adopt_mapping.sql` explains a row's `source` and `fields`.
+-- A row that is not recorded at once is stored in `adoption_row`. There it either *waits* for its
+-- turn, or is *set aside* with a `problem` that keeps it from becoming an event. The stored rows
+-- are in the order of `(is_new, id)`: first the copied ones, and then those from the trigger.
+--
+-- A row's `source` has the text of each column, and its `fields` are the parts of an event that the
+-- mapping makes of them; see `adopt_mapping.sql`. A parameter `e` is a *decoded* row: the event
+-- that `adopt_decode` has made of the fields.
 
 -- Records a decoded row as `record` would, but with the row's time, and with its id however old.
 -- Returns 'recorded', 'duplicate', or 'taken' if the id belongs to a different event. `row_id` is
@@ -11,7 +18,8 @@ create or replace function {schema}.adopt_record(
   language plpgsql as $$
 declare
   new_seq bigint;
-  -- The same hash as in `record`, so that a writer may do both with one id.
+  -- The same hash as in `record`. An application may insert the row and also call `record` with the
+  -- same id and content, and the second of the two then counts as a duplicate.
   hash bytea := sha256(convert_to(
     jsonb_build_array(e.type, e.subject, e.data, encode(e.body, 'base64'), e.content_type, e.key,
       e.tenant, nullif(e.headers - '{traceparent,tracestate}'::text[], '{}'))::text,
@@ -27,11 +35,13 @@ begin
     return case when found then 'duplicate' else 'taken' end;
   end if;
 
+  -- An id that was derived from the row must differ between databases; see `adopt_ids.sql`.
   if not {schema}.adopt_is_uuid(row_id) then
     e.event_id := {schema}.adopt_scoped_id(adoption_id, e.event_id);
   end if;
 
-  -- The doctor finds these events by the header. A counter would make writers wait for each other.
+  -- The header `outbox-adoption` lets the doctor find and count an adoption's events. A counter in
+  -- the adoption's row would make writers wait for each other.
   insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data, body,
     content_type, headers)
     values (new_seq, e.occurred_at, e.event_id, e.tenant, e.type, e.subject, e.key, e.data, e.body,
@@ -39,7 +49,8 @@ begin
 
   insert into {schema}.owed (seq, occurred_at) values (new_seq, e.occurred_at);
 
-  -- As in `record`, this lock fails only while a relay is asleep and needs a notification.
+  -- A relay holds this lock while it sleeps. So a notification is needed only if the try fails; see
+  -- `wake_relay`.
   if not pg_try_advisory_xact_lock_shared({bell_key}) then
     -- A transaction that has notified cannot be prepared, and this writer knows nothing of
     -- Postrider. So if the server allows prepared transactions, this notifies only for a writer
@@ -115,8 +126,9 @@ declare
   e {schema}.adoption_row := {schema}.adopt_decode(origin, fields, clock_timestamp());
   outcome text;
 begin
-  -- The row is not stored, and comes after all that are. So its position is that of a new row with
-  -- the largest bigint as its id.
+  -- The row is recorded at once, unless it must wait behind a stored row with its key. It comes
+  -- after all stored rows, so its position is given as the last possible: `is_new`, with the
+  -- largest bigint as its id.
   if mode = 'forward' and e.problem is null
       and not {schema}.adopt_is_behind(adoption_id, true, 9223372036854775807, e) then
     outcome := {schema}.adopt_record(adoption_id, e, fields ->> 'id');
@@ -137,9 +149,9 @@ begin
 end
 $$;
 
--- Copies the unsent rows to `adoption_row`, except those that are there already. A row that was
--- inserted since the trigger exists has committed together with its waiting copy, so one snapshot
--- sees both or neither.
+-- Copies the unsent rows to `adoption_row`, except those that are there already with the same
+-- fields. The trigger has stored the rows that were inserted since it exists. Such a row has
+-- committed together with its copy, so this query sees both or neither, and never copies it again.
 --
 -- Nested loops are disabled, because the statistics say that no row waits, however many do.
 create or replace function {schema}.adopt_copy(a {schema}.adoption, relation regclass) returns void
@@ -180,6 +192,8 @@ declare
   has_problem boolean := exists (
     select from {schema}.adoption_row r where r.adoption_id = a.id and r.problem is not null);
 begin
+  -- The first %s is the expression that makes `fields` of `source`. $1 is the adoption's id. $2 is
+  -- `drained_to`, the last copied row that is done, so this reads the later ones and then the new.
   for waiting in execute format(
       'select id, is_new, source, occurred_at, %s as fields from %s.adoption_row
       where adoption_id = $1 and problem is null and (is_new, id) > (false, $2)
@@ -187,8 +201,9 @@ begin
       {schema}.adopt_fields_sql(a.mapping), {schema_literal})
     using a.id, coalesce(a.drained_to, 0)
   loop
-    -- Lets the next chunk skip the drained rows, which an old snapshot keeps in the index. New
-    -- rows are never skipped, because they may commit late.
+    -- Notes the last copied row that is done. The next chunk starts after it, and so skips the
+    -- index entries of deleted rows, which vacuum cannot remove while an old snapshot exists. No
+    -- such position is kept for new rows, because one with a lower id may still commit.
     a.drained_to := case when waiting.is_new then a.drained_to else waiting.id end;
 
     perform from {schema}.adoption_row r where r.id = waiting.id for update;

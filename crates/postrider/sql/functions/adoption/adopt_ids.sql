@@ -1,14 +1,18 @@
 -- Keeps the event ids of different databases apart, although each numbers its outbox rows from 1.
 --
--- `adopt_decode` derives an id from the row alone. That id claims the row in `record_key`, so a
--- database recognizes a repeated row whatever it is called by then. The event's id also depends on
--- the database's *scope*: the setting `installation`, and its name in a fleet. Both are data, so a
--- restore keeps them. Without a scope, the two ids are equal.
+-- An outbox row whose id is a UUID gives that id to its event. Any other row gets two ids:
 --
--- A copy of a template database has the template's scope until it joins the fleet under its own
--- name. Until then, its ids also depend on its database's name and oid. The column `home`, of
--- `adoption` and of `fleet_join`, is an array of the three values below as they were last noted.
--- Comparing them with the present ones shows whether a database is a copy:
+-- - `adopt_decode` computes the *derived* id from the row and its table's name. It is stored in
+--   `record_key`, by which this database recognizes a row that it has already recorded. That still
+--   works after the database has got another name or scope.
+-- - The event's id is a hash of the derived id and the database's *scope*: the setting
+--   `installation`, and its name in a fleet. Both are data, so a restore keeps them. Without a
+--   scope, the event has the derived id.
+--
+-- A database that was created from a template has the template's scope, until it joins the fleet
+-- under its own name. Until then, its event ids also depend on its database's name and oid. To
+-- recognize such a copy, the column `home` of `adoption` and of `fleet_join` stores three values:
+-- the database's name, its oid, and the oid of one table. They are compared with the present ones:
 --
 -- | After                        | The database's name | Its oid | The oids of its tables |
 -- |------------------------------|---------------------|---------|------------------------|
@@ -43,9 +47,12 @@ begin
   select s.installation into installation from {schema}.setting s;
   {fleet_identity} into fleet_name, home;
 
-  -- Only a database without any scope uses the adoption's `home`. Outside a fleet, one with an
-  -- `installation` has no `home` and is never taken for a copy, so setting that gives a copy
-  -- lasting ids.
+  -- Which `home` applies depends on the scope:
+  --
+  -- - In a fleet, it is the one that was just read from `fleet_join`.
+  -- - Without any scope, it is the adoption's.
+  -- - With only an `installation`, it stays null, and the database is never taken for a copy. So
+  --   setting an `installation` gives a copy ids that no longer depend on its name and oid.
   if installation = '' and fleet_name is null then
     select a.home into home from {schema}.adoption a where a.id = adoption_id;
   end if;

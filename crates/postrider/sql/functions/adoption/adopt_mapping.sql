@@ -1,4 +1,6 @@
--- Works out which columns of an outbox table make up an event, and compiles that into SQL.
+-- Works out which columns of an application's outbox table make up an event, and compiles that into
+-- SQL for the adoption's trigger and for the queries that read existing rows. The choice of columns
+-- is the *mapping*. It is guessed from their names, and the user can override each member.
 --
 -- A mapping is a JSON object. These members describe the table:
 --
@@ -12,8 +14,9 @@
 -- Every other member is a template for a field of the event, such as `order:{id}`, or for one
 -- header if it is named `header:NAME`.
 --
--- The generated SQL reads a row in two steps. Its `source` is an object with the text of each
--- column, and its `fields` are the templates filled in from that.
+-- The generated SQL reads a row in two steps. The row's `source` is a JSON object with the text of
+-- each column. Its `fields` are the templates filled in from that: if the mapping's `subject` is
+-- `order:{id}`, and `id` is 7 in `source`, then `subject` is `order:7` in `fields`.
 
 -- Returns the first of `names` that is a column, of one of the `types` if they are given. `names`
 -- are separated by spaces. Case and underscores are ignored, because ORMs vary in both.
@@ -52,8 +55,9 @@ create or replace function {schema}.adopt_defaults(relation regclass, layout tex
 declare
   guessed jsonb;
 begin
-  -- Each field with the usual names of its column, in one layout or in all. The fields `aggregate`,
-  -- `sent_time` and `correlation` only serve to compose others below.
+  -- Each field with the usual names of its column. A row applies to one layout, or to all if its
+  -- first value is null. The fields `aggregate`, `sent_time` and `correlation` only serve to
+  -- compose others below.
   select jsonb_strip_nulls(
     jsonb_object_agg(d.field, '{' || {schema}.adopt_column(relation, d.names) || '}'))
   into guessed
@@ -102,7 +106,8 @@ begin
         then (guessed ->> 'aggregate') || coalesce('.' || (guessed ->> 'type'), '') end,
       'order', {schema}.adopt_column(relation, 'sequencenumber seq position id', '{int4,int8}'),
 
-      -- A row is unsent if it lacks the time of its sending, or else the flag.
+      -- The condition for unsent rows. It tests a column with the time of sending, or else one with
+      -- a flag. A table with neither may have a layout in which no row is unsent, or every row.
       'unsent', coalesce(
         quote_ident({schema}.adopt_column(relation,
           'completiondate sentat publishedat processedat '
@@ -234,7 +239,8 @@ create or replace function {schema}.adopt_source_sql(relation regclass) returns 
 $$;
 
 -- Returns the expression that turns `source` into `fields`. The mapped headers are together in the
--- field `named`. The expression yields null if a column is missing.
+-- field `named`. The expression yields null if `source` lacks a column that a template names, as
+-- after a rename.
 create or replace function {schema}.adopt_fields_sql(mapping jsonb) returns text
   language sql stable as $$
   with field as (
@@ -293,8 +299,9 @@ create or replace function {schema}.adopt_only_sql(mapping jsonb) returns text
 $$;
 
 -- Returns a query for the rows to forward that meet `condition`. Its columns are `source`,
--- `fields`, and for the rows' order `place` and `address`. A line break follows `condition`, which
--- is the user's SQL and may end in a comment.
+-- `fields`, and two to sort by: `place` is the mapping's `order` column, or 0 without one, and
+-- `address` is the row's `ctid`. A line break follows `condition`, which is the user's SQL and may
+-- end in a comment. `offset 0` keeps the planner from building `source` again for each field.
 create or replace function {schema}.adopt_rows_sql(relation regclass, mapping jsonb, condition text)
   returns text language sql stable as $$
   select format(
@@ -303,7 +310,9 @@ create or replace function {schema}.adopt_rows_sql(relation regclass, mapping js
     {schema}.adopt_fields_sql(mapping),
     {schema}.adopt_source_sql(relation),
     coalesce('new.' || quote_ident(mapping ->> 'order'), '0'),
-    -- If row security hides any row from this role, an empty set stands in for the table.
+    -- If row security applies to this role, reading the table would fail, because the callers set
+    -- `row_security = off`. An empty set then stands in for the table. `adopt_row` allows that only
+    -- if `unsent` is `false`, so that no existing row is needed.
     case when row_security_active(relation)
       then format('(select *, null::tid as ctid from jsonb_populate_recordset(null::%s, ''[]''))',
         relation)

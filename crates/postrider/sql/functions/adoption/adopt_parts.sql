@@ -1,10 +1,15 @@
--- Accounts for every part of an outbox table: what an adoption makes of each column, constraint,
--- partition key and policy.
+-- Tells the user what adopting an outbox table does with each of its *parts*: its columns,
+-- constraints, partition keys and policies. The application's *old relay*, which has sent the rows
+-- so far, may have relied on any of them, and nothing should be lost unnoticed. `postrider adopt`
+-- checks this list before it applies an adoption, and again before it finishes one.
 --
 -- Each part has a `fate`, which is a text for the user. It may also have `stops`, the command that
 -- is refused until the user accepts that fate. That is 'apply' if events would be wrong from the
--- start, and 'finish' if the part's meaning is lost once rows are deleted and the old relay is
--- gone.
+-- start. It is 'finish' if the part's meaning is lost once the adoption is finished, when new rows
+-- are deleted as they commit and the old relay is gone.
+--
+-- A `mapping` says which columns make up an event, and which rows are forwarded; see
+-- `adopt_mapping.sql`.
 
 -- Lists a table's columns. `fields` are those of the event that a column goes into, and it
 -- `selects` if it helps to decide which rows are forwarded. `meaning` is guessed from its name:
@@ -75,8 +80,8 @@ create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb
   returns table (kind text, name text, fate text, stops text) language sql stable as $$
   with table_column as materialized (select * from {schema}.adopt_columns(relation, mapping))
 
-  -- A column stops `finish` if the mapping does not use it, and its meaning is unknown or
-  -- 'request'. Any other meaning marks it as the old relay's own.
+  -- A column that the mapping does not use stops `finish` if its meaning is unknown (null) or
+  -- 'request'. With any other meaning, only the old relay needed it.
   (select 'column', c.name,
     case
       when c.fields <> '{}' then 'gives the ' || array_to_string(c.fields, ', ')
@@ -96,8 +101,12 @@ create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb
 
   union all
 
-  -- A unique index prevents no repeats once the rows are deleted. It stops `finish` unless the
-  -- event's id takes that task over, or the index covers a generated value.
+  -- A unique index keeps the application from inserting a message twice, but only while the first
+  -- row stays. So it stops `finish`, except in two cases:
+  --
+  -- - It covers the event's id, by which Postrider then recognizes a repeat. That does not count if
+  --   the id also depends on the row's time, unless the index is the primary key.
+  -- - It covers a generated value, and so has never prevented a repeat.
   (select 'constraint', (select x.relname::text from pg_class x where x.oid = i.indexrelid),
     case
       when covers.is_id and covers.has_time and not covers.is_generated
@@ -151,7 +160,10 @@ create or replace function {schema}.adopt_parts(relation regclass, mapping jsonb
 
   union all
 
-  -- A partition key stops `apply` if the old relay seems to change it, and `only` does not use it.
+  -- A row that `moves` to another partition fires the insert trigger again, and would be sent
+  -- twice. So a partition key stops `apply` if the old relay seems to change it: it goes into no
+  -- field, and it selects rows or is named like a state. That is harmless if the mapping's `only`
+  -- tests it.
   (select distinct 'partition key', c.name,
     case when m.moves
       then format('changes when a row is sent. A row that moves to another partition counts as '
@@ -195,9 +207,10 @@ declare
   doubt record;
   example text;
 begin
-  -- Each doubt has the meaning of the columns to check, the rows to search, a condition on the
-  -- column's text `v`, and the fate if a row meets it. In a condition, $2 is true if the event
-  -- keeps the order that the payload's keys have in the table.
+  -- Each `doubt` pairs a column with one check from the list below. A check has the meaning of the
+  -- columns to which it applies, the query for the rows to search, a condition on the column's text
+  -- `v`, and the fate if a row meets it. In a condition, $2 is true if the event keeps the order
+  -- that the payload's keys have in the table, which it does with `verbatim` or a `jsonb` column.
   for doubt in
     select c.name, d.*
     from {schema}.adopt_columns(relation, mapping) c
@@ -259,6 +272,7 @@ create or replace function {schema}.adopt_plan_parts(relation regclass, given js
   set bytea_output = 'hex' set row_security = off as $$
 declare
   a {schema}.adoption := {schema}.adopt_row(relation, given);
+  -- Existing rows are copied only in the phase 'copying'. In any other, this query has no rows.
   unsent text := {schema}.adopt_rows_sql(relation, a.mapping,
     case a.phase when 'copying' then a.mapping ->> 'unsent' else 'false' end) || ' limit 10000';
   sample text := format('(%s) union all (%s limit 1000)', unsent,

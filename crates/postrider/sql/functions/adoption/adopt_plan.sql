@@ -1,6 +1,10 @@
--- Checks whether a table can be adopted, and previews the result. Nothing here changes anything.
+-- Checks whether an application's outbox table can be adopted, and previews the result. Nothing
+-- here changes anything. `adopt_begin` stores what `adopt_row` returns, and `adopt_plan` shows it
+-- to the user beforehand. `adopt.sql` explains an adoption's phases.
 --
--- A parameter named `given` is the part of the mapping that the user gave.
+-- A *mapping* says which columns make up an event; see `adopt_mapping.sql`. Its member `unsent` is
+-- an SQL condition for the existing rows that have yet to be sent. A parameter named `given` is the
+-- part of the mapping that the user gave.
 
 -- Validates a table and a mapping, and returns the adoption as `adopt_begin` would store it.
 create or replace function {schema}.adopt_row(relation regclass, given jsonb)
@@ -49,7 +53,9 @@ begin
     from {schema}.adoption stored, {schema}.adopt_table(stored) t
     where adopt_row.relation in (t.relation, {schema}.adopt_carrier(stored.id));
   if not found then
-    -- Any unlisted trigger of an adoption on this table gives its id, so the `mark` is empty.
+    -- The table may have the trigger of an adoption whose row is missing, as after a schema-only
+    -- restore. `capture_id` then returns its id, so that it is replaced, and otherwise a new one.
+    -- The empty text makes it accept any adoption's trigger on this table.
     select
         {schema}.capture_id('adoption', relation, '',
           pg_sequence_last_value('{schema_in_literal}.adoption_id_seq')),
@@ -64,14 +70,16 @@ begin
   a.known_as := (
     select array[n.nspname, class.relname] from pg_namespace n where n.oid = class.relnamespace);
 
-  -- Copies the unsent rows if the adoption is new, its trigger has missed some, or other rows are
-  -- wanted now.
+  -- The unsent rows must be copied if no trigger is active, because the adoption is new or its
+  -- trigger has missed rows. So must they if the mapping selects other rows than before.
   if not ({schema}.adopt_table(a)).is_active
       or (a.mapping -> 'unsent', a.mapping -> 'only')
         is distinct from (mapping -> 'unsent', mapping -> 'only') then
     a.phase := 'copying';
   elsif a.phase = 'forwarding' and a.mapping <> mapping then
-    -- Rows that were set aside have an outdated key or none, so new rows would overtake them.
+    -- A new row waits behind any row with its key that was *set aside* as invalid. But those rows
+    -- have their keys from the old mapping, or none, so new rows could overtake them. In this phase
+    -- all new rows wait, until the stored ones have been decoded again.
     a.phase := 'draining';
   end if;
 
@@ -92,6 +100,7 @@ create or replace function {schema}.adopt_plan(
   set bytea_output = 'hex' set row_security = off set client_min_messages = error as $$
 declare
   a {schema}.adoption := {schema}.adopt_row(relation, given);
+  -- Existing rows are copied only in the phase 'copying'. In any other, this query has no rows.
   unsent_rows text := {schema}.adopt_rows_sql(relation, a.mapping,
     case a.phase when 'copying' then a.mapping ->> 'unsent' else 'false' end);
 begin
@@ -106,7 +115,11 @@ begin
   end if;
 
   -- %1 is Postrider's schema, %2 the query for the unsent rows, and %3 that for all rows to
-  -- forward. The three arrays are `undeclared`, `unrouted` and `problems`.
+  -- forward. The table's name is left empty for `adopt_decode`, since only event ids depend on it.
+  --
+  -- The three arrays are `undeclared`, `unrouted` and `problems`. A type is unrouted if it is
+  -- declared or one of its rows has no problem, and no recipient wants it from any of its rows'
+  -- tenants.
   execute format($query$
     with seen as materialized (
       select distinct e.type, e.tenant, e.problem,

@@ -1,7 +1,11 @@
--- Generates the triggers of an adoption, and finds its table through them.
+-- Generates the triggers on an adopted outbox table, and finds that table through them. One trigger
+-- hands each inserted row to `adopt_forward`. Once the adoption is finished, a second one deletes
+-- the row as it commits. `adopt.sql` explains those steps, and runs the statements from this file.
+-- A parameter `a` is the row of `adoption`.
 --
--- The trigger's mode, 'wait' or 'forward', is its argument. If it were stored in a row, a writer
--- with an old snapshot would misread it.
+-- The first trigger has a mode as its argument. With 'wait', new rows are stored until the older
+-- ones have been recorded. With 'forward', they are recorded at once. If the mode were read from a
+-- table, a writer with an old snapshot would see an outdated one.
 
 -- Returns the signature of an adoption's trigger function.
 create or replace function {schema}.adopt_function(adoption_id integer) returns text
@@ -27,10 +31,13 @@ create or replace function {schema}.adopt_carrier(adoption_id integer) returns r
   where g.tgparentid = 0
 $$;
 
--- Returns an adoption's table, or null if it was dropped, and whether its trigger fires. That is
--- usually the `carrier`, which has the trigger, even after a rename. But if a table that is not
--- adopted has taken the carrier's name, that `successor` is the adoption's table, although it has
--- no trigger yet. Without a carrier, the table is looked up by its name.
+-- Returns an adoption's table, and as `is_active` whether the trigger fires on it. The table is the
+-- first of these that exists, or null if it was dropped:
+--
+-- - The `successor`: a table that has taken the carrier's name, as when a schema tool swaps a table
+--   for a copy. It has no trigger yet. It does not count if it has an adoption of its own.
+-- - The `carrier`: the table that has the trigger, even after a rename.
+-- - The table that has the stored name.
 create or replace function {schema}.adopt_table(
   a {schema}.adoption, out relation regclass, out is_active boolean)
   language sql stable security definer set search_path = pg_catalog, pg_temp as $$
@@ -59,7 +66,9 @@ create or replace function {schema}.adopt_fault(
 $$;
 
 -- Returns the statement that creates the trigger function. It runs with the rights of Postrider's
--- owner, so writers need none.
+-- owner, so writers need none. It collects the text of each column in `source`, and passes that on
+-- with the event's fields (%5). If a column was renamed or dropped since, the generated expression
+-- fails, and `adopt_source` reads the columns that the table has now.
 create or replace function {schema}.adopt_function_sql(a {schema}.adoption, relation regclass)
   returns text language sql stable as $$
   select format(
@@ -106,7 +115,8 @@ create or replace function {schema}.adopt_trigger_sql(a {schema}.adoption, relat
 $$;
 
 -- Returns the signature of the function that deletes forwarded rows once an adoption is finished.
--- If there is none yet, it is to be in the table's schema, and named like its trigger.
+-- If there is none yet, this returns the one that it is to get: in the table's schema, and with the
+-- forwarding trigger's name plus `_delete`.
 create or replace function {schema}.adopt_deleter(a {schema}.adoption) returns text
   language sql stable as $$
   select coalesce(

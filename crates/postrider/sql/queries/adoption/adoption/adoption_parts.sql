@@ -1,4 +1,9 @@
--- Lists what an adoption makes of each part of its table.
+-- Lists what becomes of each column, constraint, partition key and policy of an adopted outbox
+-- table. `postrider adopt finish` checks this first, because something may be lost once new rows
+-- are deleted, such as a column that goes into no event.
+--
+-- Each `part` is a JSON object with the `kind`, `name`, `fate` and `stops` of one of these; see
+-- `functions/adoption/adopt_parts.sql`.
 --
 -- Parameters:
 --   :adoption_id  integer
