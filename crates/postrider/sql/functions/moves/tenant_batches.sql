@@ -1,12 +1,23 @@
--- How a move finds its tenant's jobs in batches, whose rows name only their first job's tenant.
+-- Finds a moving tenant's jobs in *batches*, which are rows that stand for several jobs. Such a row
+-- names only its first job's tenant, so each job in it must be looked at. The passes
+-- `split_batches` and `split_history` of `tenant_passes.sql` then give the tenant's jobs rows of
+-- their own.
 
--- Returns the moving tenant's jobs in the next batches of the table `source`, which is `job` or
--- `job_history`. `m` is the move. `last` is the id of the last batch read, or null if none is left.
+-- Reads the next batches of the table `source`, which is `job` or `job_history`, and returns the
+-- `ids` of the moving tenant's jobs in them. `m` is the move's row. The caller stores `last`, the
+-- id of the last batch read, in `m.after_key` for the next call. It is null at the table's end.
 create or replace function {schema}.tenant_batch_window(m {schema}.tenant_move, source text,
   out last text, out ids bigint[]) language plpgsql as $$
 begin
-  -- Reads the batches above the id $1, until they have $2 jobs in all. `before` is the number of
-  -- jobs in the earlier batches. $3 and $4 are the moving tenant and its shard.
+  -- `scanned` takes whole batches until they have $2 jobs in all. `before` is the number of jobs in
+  -- the earlier batches: with batches of 600, 600 and 600 and a limit of 1,000, it is 0, 600 and
+  -- 1,200, so two are read. If the batches stay below the limit, the table has ended, and `having`
+  -- makes `last` null.
+  --
+  --   %1$s, %2$I  the schema and the table
+  --   $1          the id of the last batch of the previous call, or 0
+  --   $2          the limit of jobs, which bounds the number of batches too
+  --   $3, $4      the moving tenant, and its Citus shard or null
   execute format('with scanned as materialized (
         select * from (
           select t.id, t.batch, t.batch_size,

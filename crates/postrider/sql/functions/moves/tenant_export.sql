@@ -1,5 +1,6 @@
--- In the source of a move: reads the tenant's rows. Nothing changes them once the tenant has
--- switched.
+-- In the source database of a tenant's move: reads the tenant's rows, for `tenant_import.sql` to
+-- insert in the target. Nothing changes them once the tenant has switched. The command calls
+-- `tenant_export_next`, at the end of this file, until all are copied.
 --
 -- An *export* is a JSON object with `rows` of one `kind`. Each row is a pair of its id and its
 -- *copy*, and the id is null where nothing refers to the row. In a copy, a JSON column goes as
@@ -15,8 +16,9 @@ create or replace function {schema}.tenant_history_moves(h {schema}.job_history)
     and {schema}.tenant_subscription_moves(h.subscription_id)
 $$;
 
--- Returns a job's error as its copy gets it. An error from a call with several jobs is replaced,
--- because it may quote other tenants, whose erasure would not find it in the target.
+-- Returns a job's error as its copy gets it. If one call of a handler had several jobs, its error
+-- may quote other tenants, whose erasure would not find it in the target. Such an error is
+-- replaced. It is recognized by the member `neighbours` in its attempt's report.
 create or replace function {schema}.tenant_error(job_id bigint, error text) returns text
   language plpgsql stable as $$
 begin
@@ -57,6 +59,7 @@ declare
       where h.id = wanted and {schema}.tenant_history_moves(h)
       limit 1));
 begin
+  -- Adds the job's other rows. If `copy` is null, so is the result.
   return copy || jsonb_build_object(
     'name', (
       select s.name from {schema}.subscription s
@@ -103,7 +106,8 @@ begin
 end
 $$;
 
--- Returns the names of the consumers that have an inbox, with one probe for each.
+-- Returns the names of the consumers that have an inbox. Unlike `select distinct`, the recursion
+-- jumps from each name to the next in the index.
 create or replace function {schema}.tenant_inbox_consumers() returns text[]
   language sql stable as $$
   with recursive found(name) as (
@@ -161,7 +165,8 @@ begin
 end
 $$;
 
--- Returns the pairs for as many of these `ids` as fit into about 4 MB. The ids must be ascending.
+-- Returns the pairs of id and copy for as many of these `ids` as fit into about 4 MB. The ids must
+-- be ascending. A row that is gone or does not move has null as its copy.
 create or replace function {schema}.tenant_rows(kind text, ids bigint[]) returns jsonb[]
   language plpgsql as $$
 declare
@@ -177,8 +182,10 @@ declare
   bytes bigint := 0;
   copy jsonb;
 begin
-  -- One scan finds the events, since a lookup by `seq` alone would probe every partition. The
-  -- cursor's `is true` keeps its list of ids from becoming such lookups.
+  -- One scan of a range finds the events, since a lookup by `seq` alone would probe every
+  -- partition. The cursor's `is true` keeps its list of ids from becoming such lookups. The loop
+  -- reads the cursor in step with `ids`: an id that `next_event` does not have is an event that is
+  -- gone.
   if kind = 'event' then
     open events;
     fetch events into next_event;
@@ -243,6 +250,7 @@ begin
     where (b.group_id, b.job_id) > (after[1], after[2])
     order by b.group_id, b.job_id limit {schema}.tenant_rows_max()
   loop
+    -- The members of a group are adjacent, so each group is looked up only once.
     if member.group_id is distinct from judged_group then
       judged_group := member.group_id;
       is_moving := (
@@ -304,12 +312,13 @@ begin
 end
 $$;
 
--- Returns the export that comes after a `place`, which has the target's `pass` and `after_key`. The
--- export's member `next` is the place after it, whose pass is 'copied' at the end.
+-- Returns the next export. `place` says where the target has got to: `pass` is a table, and
+-- `after_key` the last key read in it. Both are null at first. The export's member `next` is the
+-- `place` for the next call, and its `pass` is 'copied' once all tables are read.
 create or replace function {schema}.tenant_export_next(place jsonb) returns jsonb language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
-  -- A table comes after those that it refers to.
+  -- A table comes after those that it refers to. `copied` is no table, and marks the end.
   tables constant text[] := '{source,endpoint,former_endpoint,event,job,job_history,job_group,
     group_member,unique_key,lane,backlog_limit,schedule,copied}';
   m {schema}.tenant_move := {schema}.tenant_moving();

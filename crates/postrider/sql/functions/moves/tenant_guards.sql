@@ -1,13 +1,16 @@
--- Refuses what would undo a tenant's move, or be lost in it, whichever program asks.
+-- Triggers that refuse what would undo a tenant's move to another database, or be lost in it. As
+-- triggers, they apply to every program. `tenant_hold.sql` explains the move, with its *source*,
+-- its *target* and the *switch* of the tenant's writes from one to the other.
 
--- A trigger on `job_discarded`: refuses the retry of a job that has moved, which would run in both
--- databases. `children_retry.sql` has no check of its own, and a worker that has lost its lease can
--- still send it.
+-- A trigger after a delete from `job_discarded`: refuses the retry of a job that has moved, which
+-- would then run in both databases. The statement `children_retry.sql` has no check of its own, and
+-- a worker that has lost its lease can still send it.
 create or replace function {schema}.refuse_moved_job() returns trigger
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  -- A retry deletes the job from the history and inserts it into `job`.
+  -- A retry deletes the job from the history and inserts it into `job`. A plain delete is allowed.
+  -- The error of a moved job is `moved to DATABASE:ID`, which completes the message.
   if ({reason_of(job => old)}) = 'moved'
       and exists (select from {schema}.job j where j.id = old.id) then
     raise object_not_in_prerequisite_state
@@ -42,6 +45,9 @@ begin
     end if;
   end if;
 
+  -- Other tenants are not concerned. A change of a group is part of an application's transaction,
+  -- and gets the same error as new work after the switch. Only the source has a `switched_at`, and
+  -- `applied` lists the endpoints of plan files.
   if not {schema}.tenant_moves(changed_tenant, m.tenant, m.shard) then
     return null;
   elsif m.switched_at is not null and tg_table_name = 'job_group' then

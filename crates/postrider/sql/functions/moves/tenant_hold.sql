@@ -1,15 +1,14 @@
--- Holds a tenant's new work in both databases of its move.
+-- A move takes a tenant from its *source* database to a *target*. From the *switch* on, the source
+-- refuses the tenant's new work, and the tenant's rows are copied. This file holds the tenant's new
+-- work in both databases meanwhile, so that none overtakes older work.
 --
--- A held event waits in `fanout_failure` for ever. A held job is due `tenant_delay()` later, which
--- is a thousand years, so any job that is due after `tenant_horizon()` is held. No engine therefore
--- needs to know of moves.
+-- A held event has no owed row, but a row in `fanout_failure` that is never due for a retry. A
+-- held job is due `tenant_delay()` later, which is a thousand years, so any job that is due after
+-- `tenant_horizon()` is held. No engine therefore needs to know of moves.
 --
 -- Triggers hold new work, and exist only during a move. They get the tenant as an argument, because
--- a writer with an old snapshot would not see the move's row. The move's own statements bypass
--- the triggers by setting `postrider.moving`.
---
--- A move takes a tenant from its *source* database to a *target*. From the *switch* on, the source
--- refuses the tenant's new work, and the tenant's rows are copied.
+-- a writer with an old snapshot would not see the move's row. The move's own statements bypass the
+-- triggers by setting `postrider.moving`.
 --
 -- `src/admin/tenant_move.rs` runs the steps of a move. Each is a function `tenant_STEP`, which
 -- takes and returns JSON. A parameter named `plan` is the move's row as JSON, and `m` is that row
@@ -43,8 +42,9 @@ create or replace function {schema}.tenant_job_moves(j {schema}.job, moving text
     and {schema}.tenant_subscription_moves(j.subscription_id)
 $$;
 
--- Returns all held jobs. It probes the index of claims once for each subscription and each of the
--- four priorities.
+-- Returns all held jobs. The index of claims starts with the subscription and the priority, so it
+-- is probed once for each subscription and each of the four priorities. `offset 0` keeps the
+-- planner from turning these probes into another join.
 create or replace function {schema}.tenant_held_jobs() returns setof {schema}.job
   language sql stable as $$
   select j.*
@@ -56,16 +56,18 @@ create or replace function {schema}.tenant_held_jobs() returns setof {schema}.jo
       offset 0) j
 $$;
 
--- Returns all held events.
+-- Returns all held events. A poisoned event, or one that waits behind a failed one, is not held.
 create or replace function {schema}.tenant_held_events() returns setof {schema}.fanout_failure
   language sql stable as $$
   select * from {schema}.fanout_failure f
   where f.retry_at = 'infinity' and f.poisoned_at is null and not f.is_behind
 $$;
 
--- Holds an event. Its row in `fanout_failure` gets the empty type: relays set an event aside behind
--- an earlier failure of its key only if that failure has an ordered type, and the events that are
--- released first must not wait behind those that are still held.
+-- Holds an event, by replacing its owed row with one in `fanout_failure`.
+--
+-- That row gets the empty type. A relay makes an event wait behind an earlier failure of its key,
+-- but only if the failure has an ordered type, which the empty one is not. So the events that are
+-- released first do not wait behind those that are still held.
 create or replace function {schema}.tenant_hold_event(
   seq bigint, occurred_at timestamptz, tenant text, key text)
   returns void language sql as $$
@@ -89,7 +91,8 @@ declare
   shard bigint := nullif(tg_argv[1], '');
   recorded record;
 begin
-  -- Each branch returns if the row is none of the move's concern.
+  -- Each branch returns if the row is none of the move's concern, and otherwise goes on to the
+  -- refusal at the end. In between, the branches for `job` and `owed` hold the new work.
   if tg_table_name = 'schedule' then
     if not {schema}.tenant_moves(coalesce(new.tenant, old.tenant), tg_argv[0], shard) then
       return null;
@@ -104,9 +107,11 @@ begin
   elsif tg_table_name = 'job' then
     if not {schema}.tenant_job_moves(new, tg_argv[0], shard) then
       return new;
-    -- During the release, the released jobs may retry and released events may fan out. Only newly
-    -- enqueued jobs are held, to wait their turn. So an update passes if the job was not held, and
-    -- an insert, whose `old` is null, passes unless it is an enqueue.
+    -- During the release, released jobs may retry and released events may fan out. So these pass:
+    --
+    -- - An update of a job that was not held.
+    -- - An insert, whose `old` is null, unless it is an enqueue. A newly enqueued job is still
+    --   held, to wait its turn behind the older ones.
     elsif tg_argv[3]::boolean
         and coalesce(old.due_at < {schema}.tenant_horizon(), new.origin <> 'enqueue') then
       return new;
@@ -134,9 +139,11 @@ begin
 end
 $$;
 
--- Makes the triggers match the unfinished move, or drops them if there is none. `tenant_hold` fires
--- for new work, and `tenant_seal` for changes of what may have been copied. Each of ten tries waits
--- for the earlier writers, but at most 100 ms, because new writers queue behind it.
+-- Makes the triggers match the unfinished move, or drops them if there is none. The trigger
+-- `tenant_hold` fires for new work, and `tenant_seal` for changes of what may have been copied.
+--
+-- Changing a trigger waits for the table's open writers, and new writers queue behind it. So it
+-- waits at most 100 ms for a lock, and is tried ten times with pauses.
 create or replace function {schema}.tenant_put_triggers() returns void
   language plpgsql set lock_timeout = '100ms' as $$
 declare
@@ -152,7 +159,8 @@ declare
     case when m.switched_at is null then '' else m.target end,
     m.is_releasing);
 begin
-  -- This lock blocks no writer, and is awaited long enough for autovacuum to give way.
+  -- Autovacuum gives up its lock only for someone who has waited a while. So this lock is taken
+  -- first, with a longer wait. Its mode blocks no writer.
   perform set_config('lock_timeout', '3s', true);
   lock table {schema}.owed, {schema}.job, {schema}.schedule in share update exclusive mode;
   perform set_config('lock_timeout', '100ms', true);
@@ -161,7 +169,7 @@ begin
     begin
       if m.id is null and try > 3 then
         -- Dropping the triggers has failed three times, so they are disabled instead. A reader,
-        -- such as a backup, prevents only the drop.
+        -- such as a backup, blocks a drop, but does not block this.
         alter table {schema}.owed disable trigger tenant_hold;
         alter table {schema}.job disable trigger tenant_hold, disable trigger tenant_seal;
         alter table {schema}.schedule disable trigger user;
@@ -197,6 +205,8 @@ create or replace function {schema}.tenant_begin(plan jsonb) returns jsonb langu
 begin
   perform {schema}.check_text('tenant', plan ->> 'tenant', 255, null);
 
+  -- If the move's row exists, it is reset only if a cancellation had begun to release the work.
+  -- Otherwise the call is a repetition, and changes nothing.
   insert into {schema}.tenant_move as m (id, tenant, tenant_hash, shard, source, target, is_target)
     select p.id, p.tenant, sha256(convert_to(p.tenant, 'UTF8')), p.shard, p.source, p.target,
       p.is_target

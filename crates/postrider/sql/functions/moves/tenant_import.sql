@@ -1,4 +1,7 @@
--- In the target of a move: inserts the rows of `tenant_export.sql`.
+-- In the target database of a tenant's move: inserts the rows that `tenant_export.sql` has read in
+-- the source. The command passes each export to `tenant_import`, near the end of this file. A
+-- parameter `copy` is one row as JSON, with the source's ids. `tenant_hold.sql` lists the steps of
+-- a move, and explains held work and plan files.
 --
 -- The target notes each row's old and new id in `tenant_move_row` as it inserts it, so an import
 -- can be repeated. Copies stay held until the source has ended the originals, so no job can run in
@@ -19,8 +22,8 @@ begin
 end
 $$;
 
--- Imports a source of incoming webhooks. Its first copy replaces what a plan file made here, and a
--- later copy replaces it only if it is newer.
+-- Imports a source of incoming webhooks. These are copied both before and after the switch. The
+-- first copy replaces what a plan file made here, and a later one is stored only if it is newer.
 create or replace function {schema}.tenant_import_source(copy jsonb) returns void
   language plpgsql as $$
 declare
@@ -45,8 +48,10 @@ begin
 end
 $$;
 
--- Imports an endpoint, and returns its new id. An endpoint of a plan file is in every database, but
--- its secrets, its state and what the tenant has entered are not. So the copy replaces it.
+-- Imports an endpoint, and returns its new id. An endpoint that a plan file declares exists here
+-- already, but without its secrets, its state and what the tenant has entered. The copy then
+-- overwrites that row. `planned` in the copy is the file and name of such an endpoint, and
+-- otherwise null.
 --
 -- Encrypted headers and secrets are bound to their ids. They are noted in `tenant_move_row`, and
 -- the caller encrypts them again for their new ids.
@@ -120,9 +125,11 @@ begin
     return;
   end if;
 
-  -- The known key is replaced in two cases. With the same time, it is this event's own key, from
-  -- the tenant's earlier stay in this database. With the same content and a held event, it belongs
-  -- to a repetition, whose event is deleted.
+  -- The key is already `known` here. It is pointed at the copied event in two cases:
+  --
+  -- - It has the same time. Then it is this event's own key, from the tenant's earlier stay in this
+  --   database.
+  -- - It has the same content, and its event is held. That event is a repetition, and is deleted.
   select * into known from {schema}.record_key o where o.id = k.id for update;
   if known.occurred_at = k.occurred_at
       or known.content_hash = k.content_hash
@@ -134,9 +141,12 @@ begin
 end
 $$;
 
--- Imports an event, holds it, and returns its new `seq`. An event that was fanned out is held too,
--- so that retention keeps it until its jobs arrive. Until then, its fan-out has 0 for each job's
--- id. The fan-out's routing version is 0, because no routing here has decided it.
+-- Imports an event, holds it, and returns its new `seq`. An event that the source has fanned out is
+-- held too, so that retention keeps it until its jobs arrive.
+--
+-- Such an event also gets its row in `fanout`. That has 0 for each job's id, until
+-- `tenant_import_job_parts` enters the new one. Its routing version is 0, because no routing of
+-- this database has decided it.
 create or replace function {schema}.tenant_import_event(copy jsonb) returns bigint
   language plpgsql as $$
 declare
@@ -184,8 +194,9 @@ begin
 end
 $$;
 
--- Inserts the step `w` of the imported job `j`. The step's lease and the position of its search
--- mean nothing here, so an open wait searches from the start, and a condition is checked again.
+-- Inserts the workflow step `w` of the imported job `j`. The step's lease token, and the position
+-- up to which a wait has searched for events, are numbers of the source and are cleared. So an open
+-- wait searches from the start, and a condition is checked again.
 create or replace function {schema}.tenant_import_step(j {schema}.job, w {schema}.job_step)
   returns void language plpgsql as $$
 declare
@@ -196,8 +207,9 @@ begin
   w.listed_up_to := null;
   w.search_seq := null;
 
-  -- An event without a tenant does not move. If the job returns to the database that has it, the
-  -- step gets its `seq` again, so that no later wait takes the same event.
+  -- Translates the `seq` of the event that a wait has received. An event without a tenant does not
+  -- move, and so has no new `seq`. But the job may be returning to the database that has the event.
+  -- It is then looked up by its id, so that no later wait takes the same event.
   w.event_seq := {schema}.tenant_new_id('event', w.event_seq);
   if w.event_seq is null and received_event ->> 'tenant' = '' then
     w.event_seq := (
@@ -206,7 +218,8 @@ begin
       limit 1);
   end if;
 
-  -- The copy has lost the JSON null that stands for a timeout.
+  -- A condition that has timed out has the JSON null as its output, which the copy has turned into
+  -- an SQL null.
   if w.kind = 'condition' and w.finished_at is not null then
     w.output := coalesce(w.output, 'null');
   end if;
@@ -228,6 +241,8 @@ declare
   copied_attempt {schema}.job_attempt;
   copied_step {schema}.job_step;
 begin
+  -- A fan-out lists the job that it has created for each subscription, at that subscription's
+  -- position. Those jobs have no `key` of their own, unlike the deliveries to endpoints.
   if j.origin = 'fanout' and j.key is null then
     update {schema}.fanout f
       set job_ids[array_position(f.subscription_ids, j.subscription_id)] = j.id
@@ -281,6 +296,7 @@ begin
     copied.key := {schema}.tenant_new_id('endpoint', copied.key::bigint);
   end if;
 
+  -- A job that has an event's time but no new `seq` had an event that was not copied.
   if is_webhook and copied.key is null then
     return null;
   elsif copied.event_seq is null and copied.event_occurred_at is not null then
@@ -305,9 +321,11 @@ begin
 
   perform {schema}.tenant_import_job_parts(copied, copy);
 
-  -- Translates how far the job has fanned out to endpoints: to just before the lowest new id of
-  -- those that it has not reached. The endpoints of a plan file keep their ids, so the order may
-  -- change. In doubt, an endpoint gets a second webhook rather than none.
+  -- A job that expands an event into deliveries notes the last endpoint that it has reached, in the
+  -- order of ids. That order may differ here, because the endpoints of a plan file keep their ids.
+  -- So the job continues just before the lowest new id of the endpoints that it has not reached, or
+  -- after the highest if it has reached all. In doubt, an endpoint gets a second webhook rather
+  -- than none. `having` omits the row if no endpoint was copied.
   if copy -> 'after_endpoint' <> 'null' then
     insert into {schema}.endpoint_fanout
       select copied.id,
@@ -342,9 +360,10 @@ begin
 end
 $$;
 
--- Wakes a cancelled group, so that engines cancel its members again from the first. The source may
--- not have reached them all, and the other database's part of a merged group has not been cancelled
--- at all.
+-- If a group is cancelled but unfinished, wakes it, so that engines cancel its members again from
+-- the first. The source may not have reached them all, and if the group was merged, its members
+-- from the other database have not been cancelled at all. `cancel_from` is the lowest id of a
+-- member that may still have to be cancelled.
 create or replace function {schema}.tenant_resume_cancelling(group_id bigint) returns void
   language plpgsql as $$
 declare
@@ -368,9 +387,10 @@ create or replace function {schema}.tenant_import_group(copy jsonb) returns bigi
 declare
   copied {schema}.job_group := jsonb_populate_record(null::{schema}.job_group, copy);
 begin
-  -- A group of the same name is deleted in two cases: it is finished, so a move by version 0.1.1
-  -- left it behind; or it is empty while the copy is finished, so a repeated `close_group` has
-  -- created it.
+  -- A group of the same name is deleted instead of merged in two cases:
+  --
+  -- - It is finished. Then a move by version 0.1.1 has left it behind.
+  -- - It is empty, and the copy is finished. Then a repeated `close_group` has created it.
   with left_behind as (
     delete from {schema}.job_group o
     where o.tenant = copied.tenant and o.name = copied.name
@@ -485,8 +505,8 @@ begin
 end
 $$;
 
--- Inserts those rows of an export that this database lacks, and notes where the copy continues.
--- Returns the old and new id of each row.
+-- Inserts those rows of an export that this database lacks, and notes in the move's row where the
+-- next export must start. Returns the old and new id of each row.
 create or replace function {schema}.tenant_import(export jsonb) returns jsonb language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare

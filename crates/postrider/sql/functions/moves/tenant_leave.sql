@@ -1,9 +1,12 @@
--- In the source of a move: removes what has been copied. `tenant_passes.sql` explains the passes.
+-- In the source database of a tenant's move: removes what has been copied to the target. The
+-- command calls `tenant_end_jobs` for the copied jobs, and then `tenant_leave`, at the end of this
+-- file. `tenant_passes.sql` explains the functions `tenant_pass_NAME` and `tenant_window`.
 --
 -- Nothing of the tenant stays that could run again, or that an erasure would have to find twice.
 
--- Ends the held jobs that have moved. `plan` has the member `jobs`, with a pair of old and new id
--- for each. A job loses its data, and its error says where it has gone.
+-- Ends the held jobs that have moved. `plan` has the move's `id`, and in `jobs` a pair
+-- `[old id, new id]` for each job. A job loses its data, and its error says where it has gone. An
+-- enqueued job loses its key too.
 create or replace function {schema}.tenant_end_jobs(plan jsonb) returns jsonb language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
@@ -119,8 +122,10 @@ begin
 end
 $$;
 
--- Clears the errors of other tenants' jobs that may quote this tenant, since a later erasure could
--- not tell that they do. It runs an erasure's step `neighbours`, for all events of the tenant.
+-- Clears the errors of other tenants' jobs that may quote this tenant, because one call of a
+-- handler had jobs of both. Once the tenant's jobs are gone, an erasure could no longer tell that.
+-- This runs the erasure's own step for it, with the largest bigint as `last_seq` to select all
+-- events.
 create or replace function {schema}.tenant_pass_clear_neighbours(
   m {schema}.tenant_move, out last text, out waits_for text)
   language sql as $$
@@ -165,8 +170,8 @@ begin
 end
 $$;
 
--- Deletes the tenant's events, also from the copies that maintenance has not attached yet, which
--- would bring the events back.
+-- Deletes the tenant's events. They are also deleted from the tables into which maintenance is
+-- copying events, which would bring them back when they are attached as partitions.
 create or replace function {schema}.tenant_pass_delete_events(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -180,8 +185,8 @@ begin
     return;
   end if;
 
-  -- Only the range can use an index: `is true` keeps the list from becoming a join, which would
-  -- probe every partition for each event.
+  -- The range finds the events by an index, and the list only filters them. `is true` keeps the
+  -- list from becoming a join, which would probe every partition for each event.
   times := array(
     select distinct e.occurred_at from {schema}.event e
     where e.seq between seqs[1] and seqs[cardinality(seqs)]
@@ -191,6 +196,7 @@ begin
   delete from {schema}.record_key k
     where k.occurred_at = any(times) and (k.seq in (select unnest(seqs))) is true;
 
+  -- The three tables, and the copies that are no partitions yet. $1 is `seqs`, used as above.
   for target in
     select unnest('{fanout_failure,fanout,event}'::text[])
     union all

@@ -1,16 +1,22 @@
--- Runs the steps of a move in short transactions, and has the two steps that come before the copy:
--- `tenant_freeze` and `tenant_switch`.
+-- Runs the steps of a tenant's move to another database in short transactions, and has the two
+-- steps that come before the copy: `tenant_freeze` and `tenant_switch`. `tenant_hold.sql` lists all
+-- steps, and explains `plan` and how work is held.
 --
 -- A step is a list of *passes*. A pass is a function `tenant_pass_NAME` that gets the move's row
--- `m`, and reads the next rows after `m.after_key`. It returns the `last` key that it read, which
--- is null at its end, or what it `waits_for` if the same rows must be read again. A pass that needs
--- no key returns '' to be called again. The move's row keeps the progress, so any command can
--- continue. `tenant_hold.sql` lists the steps, and explains how work is held.
+-- `m`, and reads the next rows after the key `m.after_key`. It returns:
+--
+--   last       the last key that it has read, or null at its end. A pass that needs no key
+--              returns '' to be called again.
+--   waits_for  null, or what it waits for, in which case the same rows are read again
+--
+-- The move's row stores the pass and the key, so a later command can continue an interrupted one.
 
--- Continues a step. Returns null at the step's end, and otherwise what the step waits for. If
--- `plan` has the member `in_steps`, it calls a pass only once, and returns 'more rows' unless that
--- ended the step. Without `in_steps`, as when an operator calls `tenant_cancel` by hand, it does
--- the whole step.
+-- Continues the step that consists of `passes`. Returns null at the step's end, and otherwise what
+-- the step waits for.
+--
+-- If `plan` has the member `in_steps`, this makes only one call of a pass, and returns 'more rows'
+-- unless that ended the step. Without `in_steps`, as when an operator calls `tenant_cancel` by
+-- hand, it does the whole step in one transaction.
 create or replace function {schema}.tenant_advance(plan jsonb, passes text[]) returns jsonb
   language plpgsql
   set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
@@ -51,15 +57,19 @@ begin
 end
 $$;
 
--- Reads the next rows of the table `source`, and returns the ids of the moving tenant's, in order.
--- `last` is the last id read, or null at the table's end.
+-- Reads the next rows of the table `source`, which are the *window*. Returns the `ids` of those
+-- that belong to the moving tenant, in order. `last` is the last id read, or null at the table's
+-- end.
 create or replace function {schema}.tenant_window(
   m {schema}.tenant_move, source text, out last text, out ids bigint[])
   language plpgsql as $$
 begin
-  -- Reads $2 rows whose id, the column %3$I, is above $1. At first $1 is the smallest bigint,
-  -- because the ids of lanes can be negative. $3 and $4 are the moving tenant and its shard.
-  -- `tenant_moves` may be costly, so `offset 0` has it called only once for each tenant.
+  -- Reads $2 rows of the table %2$I whose id, the column %3$I, is above $1. At first $1 is the
+  -- smallest bigint, because the ids of lanes can be negative. With fewer than $2 rows the table
+  -- has ended, and `having` makes `last` null.
+  --
+  -- $3 and $4 are the moving tenant and its shard. `tenant_moves` may be costly, so `offset 0` has
+  -- it called only once for each tenant.
   execute format(
       'with scanned as materialized (
         select t.%3$I as id, t.tenant from %1$s.%2$I t where t.%3$I > $1 order by 1 limit $2
@@ -75,14 +85,15 @@ begin
 end
 $$;
 
--- Holds the events that await fan-out. The newest go first, so that none overtakes a held one of
--- its key.
+-- Holds the events that await fan-out, from the newest to the oldest. In the other order, a relay
+-- could fan out a newer event while an older one of its key is held already.
 create or replace function {schema}.tenant_pass_hold_events(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
 declare
-  -- This call reads from `lowest` up to `below`. In the first call, `below` is the largest bigint.
-  -- In the final call, `lowest` is null, which ends the pass.
+  -- This call takes the seqs from `lowest` up to, but not including, `below`. In the first call,
+  -- `below` is the largest bigint. `lowest` is `tenant_rows_max()` events further down, counted
+  -- over both tables. If fewer are left it is null: the call takes them all, and ends the pass.
   below bigint := coalesce(m.after_key::bigint, 9223372036854775807);
   lowest bigint := (
     select waiting.seq
@@ -127,8 +138,7 @@ begin
 end
 $$;
 
--- Returns those of the tenant's jobs that must be held and are not. The planner inlines this
--- function.
+-- Returns those of the jobs `ids` that must be held and are not. The planner inlines this function.
 create or replace function {schema}.tenant_unheld_jobs(ids bigint[]) returns setof {schema}.job
   language sql stable as $$
   select * from {schema}.job j
@@ -169,13 +179,14 @@ declare
 begin
   select * into last, ids from {schema}.tenant_window(m, 'job');
   perform {schema}.tenant_hold_jobs(ids);
+  -- The pending jobs were just held, so one that is still not held is running.
   select format('job %s, which is running', j.id) into waits_for
     from {schema}.tenant_unheld_jobs(ids) j
     order by j.id limit 1;
 end
 $$;
 
--- Takes held jobs out of the lanes in which they would block other tenants, and wakes those lanes.
+-- Takes held jobs out of shared lanes, where they would block other tenants, and wakes those lanes.
 create or replace function {schema}.tenant_pass_clear_lanes(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -207,13 +218,13 @@ create or replace function {schema}.tenant_pass_await_obstacles(
   select null::text, {schema}.tenant_obstacle(m.tenant, m.shard)
 $$;
 
--- In the source: holds the work from before the triggers, and waits for the running jobs.
+-- In the source: holds the work that existed before the triggers did, and waits for running jobs.
 create or replace function {schema}.tenant_freeze(plan jsonb) returns jsonb language plpgsql as $$
 begin
   perform set_config('postrider.moving', 'on', true);
 
-  -- Events are held before jobs, and pending jobs before the running ones are awaited, so that no
-  -- work slips through by moving on.
+  -- The passes come in the order in which work advances: events, pending jobs, running jobs. Work
+  -- that advances meanwhile is thus caught by a later pass.
   return {schema}.tenant_advance(plan,
     '{hold_events,split_batches,hold_jobs,await_jobs,clear_lanes,await_obstacles}');
 end

@@ -1,8 +1,8 @@
--- What a move asks each database before it holds anything. `tenant_hold.sql` lists the steps of a
--- move, and explains `plan`.
+-- What the command `tenants move` asks each database before it holds anything: where the tenant is,
+-- and whether it can move. `tenant_hold.sql` lists the steps of a move, and explains `plan`.
 
--- On a Citus coordinator: returns the tenant's shard and its node. Null: this database routes
--- nothing.
+-- On a Citus coordinator: returns the tenant's shard and its node, such as `[102008, "node-2"]`.
+-- Returns null in a database that routes no calls to nodes.
 create or replace function {schema}.tenant_placement(plan jsonb) returns jsonb
   language plpgsql as $$
 begin
@@ -15,7 +15,7 @@ begin
 end
 $$;
 
--- Returns how this database stands to a tenant:
+-- Returns what this database knows of the tenant in `plan`:
 --
 --   unfinished  the database's unfinished move, of any tenant
 --   finished    the tenant's last finished move
@@ -67,9 +67,9 @@ create or replace function {schema}.tenant_obstacle(moving text, shard bigint) r
   language plpgsql as $$
 begin
   return coalesce(
-    -- An unfinished replay of this tenant or of all. A replay's jobs get the replay's id from this
-    -- database, and inboxes need that id. A replay that is `finishing` creates no more jobs, so it
-    -- counts only while the tenant has some.
+    -- An unfinished replay of this tenant, or of all, in which case its `tenant` is null. Its jobs
+    -- cannot move: they get the replay's id from this database, and inboxes need that id. A replay
+    -- that is `finishing` creates no more jobs, so it counts only while the tenant has some.
     (select format('the end or the cancellation of replay %s', r.id)
      from {schema}.replay r
      where r.finished_at is null
@@ -91,9 +91,17 @@ begin
 end
 $$;
 
--- Returns what the two databases compare, besides their declarations. `plain_types` need not be
--- declared in the other database: on meeting the first event of such a type, a relay declares it
--- just as it is declared here.
+-- Returns what `src/admin/tenant_move/survey.rs` compares between the two databases, besides their
+-- declarations:
+--
+--   obstacle                    the result of `tenant_obstacle`
+--   subscriptions               the result of `tenant_needs`
+--   paused                      the subscriptions that are paused, or whose queue is
+--   plain_types                 the types that the other database need not declare, because a
+--                               relay would declare them in the same way at their first event
+--   job_waiting_without_tenant  a job of the tenant that also waits for events without a tenant,
+--                               which do not move
+--   own_sources, other_sources  the names of the tenant's webhook sources, and of all others
 create or replace function {schema}.tenant_survey(plan jsonb) returns jsonb language plpgsql as $$
 declare
   moving text := plan ->> 'tenant';

@@ -1,9 +1,11 @@
--- Takes the keys of unique jobs along when their tenant moves.
+-- Takes the keys of unique jobs along when their tenant moves from a source database to a target.
+-- `tenant_passes.sql` explains the move's row `m`, and how tables are read in parts.
 --
--- A key's `hash` is made from the id of its kind, which differs between databases, and the job's
--- arguments, which may be gone. So each key also has a `portable_hash`, made from the kind's name
--- instead. A copied key is stored under its portable hash, until an `enqueue` computes both hashes
--- and moves it; see `adopt_unique_key`.
+-- A key's `hash` cannot simply be copied, because it is made from the id of the job's kind, which
+-- differs between databases. Nor can it be computed again, because it is also made from the job's
+-- arguments, which may be gone. So each key has a `portable_hash` too, made from the kind's name
+-- instead of its id. A copied key is stored under its portable hash, until an `enqueue` computes
+-- both hashes and moves it; see `adopt_unique_key`.
 
 -- In the source: reads the next unique keys, and returns the hashes of the moving tenant's. `last`
 -- is the last hash read, or null at the end.
@@ -22,7 +24,8 @@ begin
     array(
       select s.hash from scanned s
       where s.tenant_hash = hashtextextended(m.tenant, 0)
-        -- An old key has no `tenant_hash`, and a shard has many tenants. Then the job decides.
+        -- `tenant_hash` does not help if an old key has none, or if a Citus shard moves with all
+        -- its tenants. Then the tenant of the key's job decides.
         or (s.tenant_hash is null or m.shard is not null)
           and {schema}.tenant_moves(
             coalesce(
@@ -34,7 +37,8 @@ end
 $$;
 
 -- Returns the values of `unique_by` that a job with these arguments could have had, 500 at most:
--- `{*}` for all arguments, and then each subset of their names, shortest first.
+-- `{*}` for all arguments, and then each subset of their names, shortest first. For the arguments
+-- `a` and `b`, these are `{*}`, `{}`, `{a}`, `{b}` and `{a,b}`.
 create or replace function {schema}.unique_choices(arguments jsonb) returns setof text[]
   language sql immutable as $$
   with recursive choice(names) as (
@@ -51,9 +55,12 @@ create or replace function {schema}.unique_choices(arguments jsonb) returns seto
   (select c.names from choice c limit 499)
 $$;
 
--- In the source: gives the key `u`, from before schema version 63, its portable hash, by trying
--- which of its job's arguments make its hash. It returns the choice that fitted as `unique_by`. The
--- caller passes that in again for the next key, for which it is likely to fit too.
+-- In the source: fills in the portable hash of the key `u`, which dates from before schema version
+-- 63 and has none. A key does not store which arguments made it, so this tries each choice of its
+-- job's arguments until one gives the key's `hash`. If none does, `u` is returned unchanged.
+--
+-- The choice that fitted is returned as `unique_by`. The caller passes that in again for the next
+-- key, for which it is likely to fit too.
 create or replace function {schema}.tenant_complete_key(
   inout u {schema}.unique_key, inout unique_by text[])
   language plpgsql as $$
@@ -62,6 +69,7 @@ declare
   choice text[];
   identity jsonb;
 begin
+  -- The key's job. Portable hashes use the first name that its kind has had.
   select j.*, coalesce(s.former_names[1], s.name) as name into holder
     from (
       select w.subscription_id, w.tenant, w.arguments from {schema}.job w where w.id = u.job_id
@@ -92,9 +100,9 @@ begin
 end
 $$;
 
--- In the source: returns the pairs for the tenant's next unique keys, as `tenant_export.sql`
--- describes them. A key whose portable hash cannot be found is left out. Searching for portable
--- hashes can be slow, so the page ends after a second.
+-- In the source: returns the tenant's next unique keys, as the pairs that `tenant_export.sql`
+-- describes. A key whose portable hash cannot be found is left out. Searching for portable hashes
+-- can be slow, so the call ends after a second, and `last` is then the last key that it reached.
 create or replace function {schema}.tenant_unique_rows(
   m {schema}.tenant_move, out last text, out pairs jsonb[])
   language plpgsql as $$
@@ -147,8 +155,9 @@ end
 $$;
 
 -- In the target: judges the unique jobs that were enqueued here before the tenant's keys had
--- arrived. Each such *early* job has left a claim in `tenant_move_claim`. If a copied job stands
--- for its key, the early job is a duplicate, and ends as moved to that one.
+-- arrived. Each such *early* job has left a row in `tenant_move_claim`, with its portable hash and
+-- its rules for duplicates. If these rules make it a duplicate of a copied job, the *standing* one,
+-- the early job ends as if it had moved to that job.
 create or replace function {schema}.tenant_pass_drop_duplicates(
   m {schema}.tenant_move, out last text, out waits_for text)
   language plpgsql as $$
@@ -167,8 +176,8 @@ begin
     delete from {schema}.tenant_move_claim c where c.job_id = claim.job_id;
     continue when not exists (select from {schema}.unique_key u where u.hash = claim.portable_hash);
 
-    -- A claim without states has no early job. A timer has left it to cancel the copied job, which
-    -- the timer's row no longer needs.
+    -- A claim without states has no early job. It comes from a timer whose row has changed here,
+    -- and asks to cancel the job that was then still on its way.
     if claim.states = '{}' then
       perform {schema}.cancel_waiting_jobs(
           u.job_id || u.earlier_job_ids, 'obsolete', 'its row has changed')
@@ -185,8 +194,9 @@ begin
       from {schema}.unique_key u where u.job_id = early.id;
     delete from {schema}.unique_key u where u.job_id = early.id and u.hash <> claim.portable_hash;
 
-    -- The early job exists only because a timer's row was copied while its triggers were on: the
-    -- copied key has the same time, and its job is no longer pending.
+    -- The early job is cancelled if the copied key is a timer's for the same time, and that key's
+    -- job is no longer pending. The timer has then fired already, and set the early job only
+    -- because the application's row was copied here while the timer's triggers were on.
     if exists (
         select from {schema}.unique_key u
         where u.hash = claim.portable_hash
@@ -216,8 +226,9 @@ begin
       where j.id = standing_id and claim.replaces
         and {schema}.unique_state(j.id, j.state) = 'pending';
 
-    -- The standing job takes the early one's place in its groups. These are woken here, because the
-    -- early job's end can no longer do that.
+    -- The standing job replaces the early one in its groups. These are woken here, because the
+    -- early job's end can no longer do that. `job_id > 0` is the predicate of
+    -- `group_member_of_job`.
     with joined as (
       delete from {schema}.group_member g where g.job_id = early.id and g.job_id > 0
       returning g.group_id
