@@ -1,12 +1,13 @@
 -- Erasure: clears or deletes the data of a tenant or subject, one short transaction at a time.
+-- `src/admin/erasure.rs` calls `erase`, at the end of this file, until it is done.
 --
 -- The steps follow the data from owed events to finished jobs, so work that moves on meanwhile is
 -- caught by a later step. A payload is cleared only once its jobs have ended, and an event is
 -- deleted only after its jobs, which are found through it. Starting over therefore finds everything
 -- that an interrupted erasure left. docs/operating/erasure.md classifies every table.
 --
--- The parameter `w` is always the selection, which `erase_selection.sql` describes. The other files
--- of this folder are:
+-- The parameter `w` is always the *selection*, a JSON object that says whose data is erased.
+-- `erase_selection.sql` describes it. The other files of this folder are:
 --
 --   erase_selection.sql   which events and jobs are selected, and what all steps have in common
 --   erase_events.sql      the steps for events
@@ -75,6 +76,7 @@ begin
       'all_tenants: needs a subject or payload, and no tenant');
   end if;
 
+  -- Removing the key '' changes nothing.
   return {schema}.checked_selection(tenant, subject, payload, deletes)
     - case when all_tenants then 'tenant' else '' end;
 end
@@ -94,9 +96,13 @@ $$;
 --   delete, names               delete the events, and the customer's name in other tables
 --
 -- `await` is repeated after `clear`, because until then a retry or replay can create more jobs.
--- `ends` is repeated because the deliveries of discard and cancel events may have children, which
--- record such events too before they are stopped. A dry run has `neighbours` last, because that
--- step must know whether the others have found events or jobs.
+--
+-- `await` and `ends` are repeated after the first `ends`. That selects more events, whose
+-- deliveries must be stopped too. Those may have children, which record discard or cancel events of
+-- their own before they are stopped.
+--
+-- A dry run has `neighbours` last, because that step must know whether the others have found events
+-- or jobs.
 create or replace function {schema}.erasure_steps(deletes boolean, dry_run boolean) returns text[]
   language sql immutable as $$
   select
@@ -112,7 +118,7 @@ create or replace function {schema}.erasure_steps(deletes boolean, dry_run boole
     || case when dry_run then '{neighbours}'::text[] end
 $$;
 
--- Runs one chunk of a step.
+-- Runs one chunk of a step, above the id `after`. `erase_selection.sql` explains the results.
 create or replace function {schema}.erase_batch(w jsonb, step text, after bigint,
   out last bigint, out counts jsonb, out waits_for text) language plpgsql as $$
 begin
@@ -160,7 +166,8 @@ begin
     values (hash, open_erasure.reference)
     on conflict do nothing returning e.* into opened;
   if not found then
-    -- Another caller has just started the same erasure.
+    -- Another caller has just started the same erasure. `erase` catches this error, and has its own
+    -- caller try again.
     raise lock_not_available;
   end if;
 
@@ -190,8 +197,9 @@ create or replace function {schema}.close_erasure(id bigint, deletes boolean, ac
   returning a.id
 $$;
 
--- Runs the next chunk of an erasure. The caller passes `place` back until `is_done`. A dry run
--- writes nothing, so its `counts` must be passed back too. The elements of `place` are:
+-- Runs the next chunk of an erasure. `place` is null in the first call, and the caller passes it
+-- back until `is_done`. If `waits_for` is set, the caller pauses first. A dry run writes nothing,
+-- so its `counts` must be passed back too. The elements of `place` are:
 --
 --   1  the erasure's id, or 0 in a dry run
 --   2  the number of the step in `erasure_steps`
@@ -219,7 +227,8 @@ begin
     total := opened.counts;
   end if;
 
-  -- The erasure starts over if `place` is null or belongs to another erasure.
+  -- The erasure continues only if `place` has its id and the number of a step. Otherwise, and so
+  -- also if `place` is null, it starts with the first step.
   if (place[1] = coalesce(opened.id, 0) and place[2] > 0) is not true then
     next_place := array[coalesce(opened.id, 0), 1, 0, 0];
     total := opened.counts;

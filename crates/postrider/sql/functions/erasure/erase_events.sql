@@ -1,12 +1,15 @@
--- The steps of an erasure for events. `erase_selection.sql` explains their parameters, and
--- `erase.sql` their order.
+-- The steps of an erasure for events. Each call handles a chunk of rows above the id `after`, for
+-- the selection `w`, which says whose data is erased. `erase_selection.sql` explains these
+-- parameters and the results, and `erase.sql` the order of the steps.
 
--- Marks as skipped those of the events `seqs` that await fan-out, and returns their number. Raises
--- `lock_not_available` if a relay has claimed one.
+-- Skips those of the events `seqs` that await fan-out: each gets a row in `fanout` without any job.
+-- Returns their number. Raises `lock_not_available` if a relay has claimed one, or if the routing
+-- lock is held exclusively. `erase` then has the chunk tried again.
 create or replace function {schema}.skip_erased(seqs bigint[]) returns bigint language plpgsql as $$
 declare
   skipped_events bigint;
 begin
+  -- Like any fan-out, this one shares the routing lock.
   if not pg_try_advisory_xact_lock_shared({routing_key}) then
     raise lock_not_available;
   end if;
@@ -50,6 +53,7 @@ begin
   )
 
   select
+    -- With fewer than 2,000 rows this is the last chunk, and `having` makes `last` null.
     (select max(s.seq) from scanned s having count(*) = 2000),
     array(
       select s.seq from scanned s
@@ -66,8 +70,9 @@ begin
 end
 $$;
 
--- Keeps maintenance from copying the events of these days until the transaction ends, because a
--- copy would bring their payloads back. Raises `lock_not_available` if it is copying now.
+-- Keeps maintenance from copying the events of these days until the transaction ends. It copies
+-- events into a table that later becomes their partition, which would bring back what the caller
+-- erases. Raises `lock_not_available` if it is copying now.
 create or replace function {schema}.stop_copies(days date[]) returns void language plpgsql as $$
 begin
   -- Maintenance holds these locks exclusively, each named after the table that it copies or fills.
@@ -97,10 +102,12 @@ create or replace function {schema}.erase_record_keys(seqs bigint[], ids uuid[])
 declare
   scoped_seqs bigint[];
 begin
-  -- An adopted row's key may have another id than its event, as `adopt_ids.sql` explains. Both ids
-  -- are then of UUID version 8, which is the 15th character of their text. `scoped_seqs` gets the
-  -- events that may have such a key. No index finds the key, so events that are older than all such
-  -- keys are left out.
+  -- A key usually has its event's id, and is deleted by that. But the key of an adopted row may
+  -- have another id, as `adopt_ids.sql` explains. Both ids are then UUIDs of version 8, which is
+  -- the 15th character of their text.
+  --
+  -- `scoped_seqs` gets the events that may have such a key. Deleting by `seq` has no index to use,
+  -- so events that are older than all such keys are left out.
   with deleted as (
     delete from {schema}.record_key k where k.id = any(ids) and k.seq = any(seqs) returning k.seq
   )
@@ -112,8 +119,8 @@ begin
       and e.seq >= (
         select min(oldest.seq)
         from (
-          -- The oldest key alone would not do: one that came with a moved tenant has an old time,
-          -- but a new seq.
+          -- The lowest `seq` is taken from the 1,000 oldest keys, and not just from the oldest: a
+          -- key that came with a moved tenant has an old time, but a new `seq`.
           select k.seq from {schema}.record_key k
           where substr(k.id::text, 15, 1) = '8'
           order by k.occurred_at limit 1000) oldest);
@@ -127,8 +134,9 @@ $$;
 -- The steps `clear` and `delete`: clears the payloads of the selected events, or deletes the events
 -- if `deletes`. Does the same in the copies that maintenance has not attached yet.
 --
--- Only a cleared event is deleted. One that committed too late to be cleared may have jobs, and is
--- left for the erasure's check to find.
+-- A cleared event has the header `postrider-erased`, and only such an event is deleted. One that
+-- committed too late to be cleared may have jobs. It is left for the dry run after the erasure to
+-- find.
 create or replace function {schema}.erase_events(w jsonb, after bigint, deletes boolean,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -139,6 +147,7 @@ declare
   days date[];
   target text;
 begin
+  -- The chunk ends at the 2,000th event. If fewer are left, `last` is null.
   select e.seq into last from {schema}.event e where e.seq > after and e.seq <= last_seq
     order by e.seq offset 1999 limit 1;
 
@@ -175,8 +184,14 @@ begin
     counts := counts || jsonb_build_object('skipped_events', {schema}.skip_erased(seqs));
   end if;
 
-  -- $1 is the selection, $2 and $3 bound the chunk, and $4 is the mark. $5 has the `seqs` found
-  -- above, or is null in a copy, which is searched even if `event` had no selected rows.
+  -- Changes the table `event`, and each copy. Clearing replaces all headers by the mark, except
+  -- `postrider-erased-with`, by which `is_selected` recognizes a discard or cancel event.
+  --
+  --   $1      the selection
+  --   $2, $3  the bounds of the chunk
+  --   $4      the mark
+  --   $5      the `seqs` found above. It is null for a copy, which is searched even if `event` had
+  --           no selected rows.
   for target in
     select 'event' where seqs is not null
     union all

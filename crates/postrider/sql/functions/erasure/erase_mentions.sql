@@ -1,6 +1,9 @@
--- The last part of an erasure's check: searches the text of every table for what names the
--- customer. It finds what no selection can, such as an address in somebody else's event, and
--- changes nothing. The parameter `w` is the selection, which `erase_selection.sql` describes.
+-- Searches the text of every table for *mentions* of an erased customer. It finds what no selection
+-- can, such as an address in somebody else's event, and changes nothing. The entry point is
+-- `erasure_mentions`, which is called once a dry run has found nothing left to erase.
+--
+-- The parameter `w` is the selection, which `erase_selection.sql` describes.
+-- `w ?| '{subject,payload}'` is false if it selects a whole tenant.
 
 -- Returns a regular expression for the selection's names as whole words, or null if it has none. A
 -- name is the subject, the payload's value if it has only one, or a tenant that is deleted. Numbers
@@ -21,16 +24,17 @@ create or replace function {schema}.mention_pattern(w jsonb) returns text
     select w ->> 'tenant' where (w -> 'delete')::boolean and not w ?| '{subject,payload}'
   )
 
-  -- An email address is the same in any case.
+  -- One alternative for each spelling of each name: a character that cannot be part of a word, the
+  -- name, and a lookahead for the word's end. If a name is an email address, case is ignored.
   select case when bool_or(k.is_address) then '(?i)' else '' end || string_agg(
     -- A word also begins after the `\n` of a JSON string, and after an escaped byte.
     format('(?:^|[^[:alnum:]%1$s]|\\[nrt]|\\[0-7]{3})%2$s(?![[:alnum:]%1$s]%3$s)',
-      -- %1: what else continues a word. `acme-2` is not `acme`, but an address is found within a
-      -- file's name too.
+      -- %1: the characters that continue a word, besides letters and digits. `acme-2` is not
+      -- `acme`. An address has none, so that it is found within a file's name too.
       case when not k.is_address then '_-' end,
       -- %2: the name, with its special characters escaped.
       regexp_replace(spelling, '[][\\^$.|?*+(){}]', '\\\&', 'g'),
-      -- %3: `acme/eu` is another tenant than `acme`.
+      -- %3: a slash continues a tenant's name too, because `acme/eu` is not the tenant `acme`.
       case when not w ?| '{subject,payload}' then '|/[[:alnum:]]' end),
     '|')
   from names,
@@ -65,14 +69,15 @@ create or replace function {schema}.mentions_sql(
     coalesce('t.' || key, 'null'),
     source,
 
-    -- Each column to search, as its name and its text.
+    -- Each column to search, as its name and its text. The catalog's row `a` is that column.
     string_agg(
       format(
         case
           when a.atttypid = 'bytea'::regtype then '(%L, encode(t.%1$I, ''escape''))'
           when (name, a.attname) = ('job_step', 'selection')
             then '(%L, t.selection ->> ''filter'')'
-          -- An event's envelope stays unless the erasure deletes, also in the copy of a wait.
+          -- A wait stores a copy of the event that it has received. Unless the erasure deletes, it
+          -- leaves an event's subject, key, tenant and type, so these are not searched there.
           when name = 'job_step' and not deletes
             then '(%L, coalesce(%s.copied_event(t) - ''{subject,key,tenant,type}''::text[], '
               't.output)::text)'
@@ -84,7 +89,8 @@ create or replace function {schema}.mentions_sql(
     -- The rows of the chunk.
     coalesce('t.' || key || ' > $3 and t.' || key || ' <= $4', 'true'),
 
-    -- The rows that may be the tenant's. Those of other tenants are theirs, whatever they name.
+    -- The rows that may be the tenant's. A row of another tenant is no mention, whatever it names.
+    -- `coalesce(..., true)` lets a row count if its tenant is unknown, or $2 is null.
     case
       -- These rows have the tenant of their job. They count if the job is gone, or $2 is null.
       when name in ('job_attempt', 'log_entry') then format('coalesce(coalesce(
@@ -95,6 +101,7 @@ create or replace function {schema}.mentions_sql(
       when name = 'group_member' then format('t.job_id > 0 and t.place is not null and coalesce(
         (select g.tenant = $2 or $5 and g.tenant = '''' from %s.job_group g
           where g.id = t.group_id), true)', {schema_literal})
+      -- A step counts by its own tenant, or by that of the event that it has received.
       when name = 'job_step' then format('($2 is null or $5 and t.tenant = ''''
         or $2 in (t.tenant, %s.copied_event(t) ->> ''tenant''))', {schema_literal})
       -- An entry about a key, `subscription/NAME/TENANT/KEY`, may be another tenant's. Such entries
@@ -128,12 +135,13 @@ create or replace function {schema}.mentions_sql(
           'scope', 'section', 'sink', 'source', 'type', 'via')
         and not (name = 'job_step' and a.attname in ('kind', 'outline', 'differences', 'hold'))
         and name not in ('awaited_type', 'migration', 'queue', 'source_outcome'))
+  -- Without a column to search, this gives no row, and the function returns null.
   having count(*) > 0
 $$;
 
--- Searches the next 2,000 rows of a large table, or all of a small one. `place` is the number of
--- the table and the last id read; pass it back until it is null. Stops at the first chunk with
--- `mentions`.
+-- Searches on from `place`, which is the number of a table and the last id read in it, and at first
+-- `{1,0}`. A small table is searched whole. In a large one, the call returns after 2,000 rows, and
+-- the caller passes `place` back. `place` is null at the end, and once there are `mentions`.
 create or replace function {schema}.erasure_mentions(
   tenant text, subject text, payload jsonb, deletes boolean, all_tenants boolean,
   inout place bigint[], out mentions text[])

@@ -1,5 +1,8 @@
--- The last step of an erasure that deletes: removes the customer's name from all other tables.
--- `erase_selection.sql` explains the selection `w`.
+-- The last step of an erasure that deletes: removes the customer's name from the tables that the
+-- steps for events and jobs do not cover, such as the audit log, endpoints and lanes.
+--
+-- `erase_selection.sql` explains the selection `w`. If it has neither `subject` nor `payload`, it
+-- selects a whole tenant.
 
 -- Returns the present and former names of the deleted subscriptions of a tenant that is selected as
 -- a whole, except those that a live subscription has.
@@ -27,11 +30,15 @@ $$;
 --   $6  the ids of the selected lanes
 create or replace function {schema}.erasure_rules()
   returns table (source text, condition text, assignment text) language sql immutable as $$ values
-  -- The entries about a whole tenant, its subscriptions and its sources, and those about a key.
-  -- The target of a key's entry is `subscription/NAME/TENANT/KEY`. A slash in its tenant is
-  -- escaped, except in entries from before schema version 46, so both spellings are tried.
-  -- Below, `rest` is `TENANT/KEY`, and `tenant` is each spelling of the selected tenant, or the
-  -- entry's own tenant if all are searched.
+  -- The audit entries whose `target` names the customer. The condition has two halves:
+  --
+  -- - For a whole tenant, the entries about the tenant, its subscriptions and its sources.
+  -- - The entries about a key, whose target is `subscription/NAME/TENANT/KEY`: for a whole tenant
+  --   all of its keys, and otherwise the key that equals the subject.
+  --
+  -- In the second half, `rest` is `TENANT/KEY`. A slash in its tenant is escaped, except in entries
+  -- from before schema version 46, so `tenant` takes both spellings of $1. If all tenants are
+  -- searched, it is the entry's own tenant.
   ('audit',
     $if$ $3 and (target = 'tenant/' || $1 or strpos(target || ',', ', tenant ' || $1 || ',') > 0
         or substring(target from '^(?:subscription/|jobs of )([^/,]+)') = any($4)
@@ -46,6 +53,7 @@ create or replace function {schema}.erasure_rules()
           else rest = tenant || '/' || $2 end)$if$,
     $set$target = 'erased'$set$),
 
+  -- The entries about what the tenant has done in its portal.
   ('audit',
     $if$ $3 and via = 'portal' and actor = 'tenant ' || $1 $if$,
     $set$actor = 'erased'$set$),
@@ -54,7 +62,9 @@ create or replace function {schema}.erasure_rules()
   ('alert', $if$ $3 and (details ->> 'tenant' = $1 or about = any($4))$if$, null),
   ('backlog_limit', $if$ $3 and scope = 'tenant' and name = $1 $if$, null),
 
-  -- Emptying its range ends an unfinished replay.
+  -- The replays of the tenant, or of the key that equals the subject. Setting `last_seq` to -1
+  -- empties the range of events, which ends an unfinished replay, and keeps the row from matching
+  -- again.
   ('replay',
     $if$ last_seq >= 0
       and case when $3 then tenant = $1 else key = $2 and coalesce(tenant = $1, true) end$if$,
@@ -75,7 +85,8 @@ create or replace function {schema}.erasure_rules()
       and (settings ->> 'tenant' = $1 or source = 'subscription' and key = any($5::text[]))$if$,
     null),
 
-  -- The hashes stay, or an import would bring an erased tenant's endpoints back.
+  -- These rows have the hashes of deleted endpoints, which keep an import from creating them again.
+  -- So they stay, and lose only the tenant's name.
   ('former_endpoint', '$3 and tenant = $1', 'tenant = null'),
 
   -- Lanes are reset, not deleted, because they may have other jobs. Engines delete empty lanes.
@@ -140,7 +151,7 @@ begin
     {revoke_portal_links(tenant => w ->> 'tenant')};
   end if;
 
-  -- A backlog limit may have been deleted.
+  -- A backlog limit may have been deleted, so `event_type.is_limited` is brought up to date.
   perform {schema}.mark_limited_types();
 end
 $$;

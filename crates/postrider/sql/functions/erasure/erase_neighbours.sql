@@ -1,5 +1,5 @@
--- The step of an erasure for the errors of other customers' jobs. `erase_selection.sql` explains
--- its parameters.
+-- The step of an erasure for the errors of other customers' jobs. The selection `w` says whose data
+-- is erased. `erase_selection.sql` explains it, and how a step reads its rows in chunks.
 --
 -- A handler's call with several jobs can give each an error that quotes any of them. The report of
 -- such an attempt lists all jobs of the call, its `neighbours`, as ranges of ids:
@@ -29,10 +29,12 @@ $$;
 -- The step `neighbours`: clears the errors that other jobs got in one call with a selected job, and
 -- the copies of these errors. The jobs can still be retried.
 --
--- A neighbour that has expired could be anybody's, so the errors that may quote it are cleared too,
--- in the jobs of the selection's tenant. A dry run counts those only if the selection has the
--- member `has_found`, which `erase` adds when other steps have found events or jobs. Otherwise the
--- check of a finished erasure would fail as soon as some job expires.
+-- A neighbour that retention has deleted is *expired*, and could have been anybody's. So the errors
+-- that may quote it are cleared too, in the jobs of the selection's tenant.
+--
+-- A dry run counts those errors only if the selection has the member `has_found`, which `erase`
+-- adds when other steps have found events or jobs. Otherwise the dry run that checks a finished
+-- erasure would fail as soon as some job expires.
 create or replace function {schema}.erase_neighbours(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -42,14 +44,18 @@ declare
   ids bigint[];
   calls jsonb[];
 begin
-  -- The marks of an erasure are hashes of `w`, so `has_found` must not stay in it.
+  -- `is_selected` compares hashes of `w` with those that other steps have stored in rows. Those
+  -- were made without `has_found`, so it must not stay in `w`.
   w := w - 'has_found';
 
+  -- The chunk ends at the 2,000th attempt. If fewer are left, `last` is null, and the largest
+  -- bigint stands for it below.
   select a.job_id into last from {schema}.job_attempt a where a.job_id > after
     order by a.job_id offset 1999 limit 1;
 
   -- Each neighbour is looked up, so the chunk ends earlier if its calls have 2,000 neighbours in
-  -- all. The attempts of one call have the same `ranges`, so `c` has one row for each call.
+  -- all: at the first job of the call that reaches this number. The attempts of one call have the
+  -- same `ranges`, so `c` has one row for each call. `least` ignores a null.
   select least(last, min(c.first_id)) into last
   from (
     select min(a.job_id) as first_id,
@@ -91,8 +97,12 @@ begin
   select array_agg(f.job_id), array_agg(f.ranges) into ids, calls
   from failed f
   join judged c on c.ranges = f.ranges
-  -- A selected job is left to the step `finished`. Any other job's error is cleared if its call had
-  -- a selected job, or an expired neighbour as described above.
+  -- A selected job is left to the step `finished`. Any other job's error is cleared if:
+  --
+  -- - its call had a selected job, or
+  -- - its call had an expired job other than itself, and it belongs to the selection's tenant.
+  --
+  -- `selected_ids` and `expired_ids` are null if the call had no such jobs.
   where (f.job_id = any(c.selected_ids)) is not true
     and (c.selected_ids is not null
       or takes_expired

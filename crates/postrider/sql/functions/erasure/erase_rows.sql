@@ -1,5 +1,7 @@
--- The steps of an erasure for jobs and what creates them. `erase_selection.sql` explains their
--- parameters, and `erase.sql` their order.
+-- The steps of an erasure for jobs and what creates them. Each call handles a chunk of rows above
+-- the id `after`, for the selection `w`, which says whose data is erased. It returns the `last` id
+-- read, or null at the table's end. `erase_selection.sql` explains this in full, and `erase.sql`
+-- the order of the steps.
 
 -- The step `adopted`: deletes the selected rows of adopted outbox tables that are not events yet.
 create or replace function {schema}.erase_adopted(w jsonb, after bigint,
@@ -18,7 +20,8 @@ begin
   if not (w -> 'dry_run')::boolean then
     delete from {schema}.adoption_row r where r.id = any(ids);
     get diagnostics matches = row_count;
-    -- A row that was set aside meanwhile has been inserted anew, so the chunk is read again.
+    -- A row that was set aside meanwhile has been inserted anew, and the delete has missed it.
+    -- Returning `after` as `last` has the chunk read again.
     if matches < cardinality(ids) then
       last := after;
     end if;
@@ -49,8 +52,11 @@ begin
     order by j.id for update skip locked);
 
   -- A cancel event would copy the payload, so none may be recorded. The setting prevents that for
-  -- the pending jobs, which end here. A running job ends later, so its row without a name in
-  -- `job_step` gets the nil UUID as `cancel_event_id`, as if its cancel event existed already.
+  -- the pending jobs, which end in this transaction.
+  --
+  -- A running job ends later, in another transaction. A job notes the id of its cancel event in its
+  -- row of `job_step` with the empty name. That row now gets the nil UUID, as if the event existed
+  -- already.
   perform set_config('postrider.erasing', 'on', true);
   insert into {schema}.job_step as s
       (job_id, name, tenant, started_at, finished_at, check_at, cancel_event_id)
@@ -88,7 +94,8 @@ begin
       select {schema}.unfinished_row_of(i) from unnest(ids) i where i <> all(locked_ids)))
     order by j.id limit 1;
 
-  -- A job that has just ended may have created webhook deliveries, so read again.
+  -- No job is left, but one has ended by itself before it could be locked. It may have created
+  -- webhook deliveries, so the chunk is read again.
   if not found and cardinality(locked_ids) < cardinality(ids) then
     last := after;
   end if;
@@ -96,8 +103,8 @@ end
 $$;
 
 -- The step `finished`: clears or deletes the selected finished jobs, their attempts and steps, and
--- the copies of their results. The reason `erased` keeps a job from being retried, as the error
--- `[erased]` does for version 0.3.0.
+-- the copies of their results. A cleared job must not be retried. The reason `erased` prevents
+-- that, and for version 0.3.0 the error `[erased]` does.
 create or replace function {schema}.erase_finished(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -134,10 +141,13 @@ begin
     where (s.id, s.filter_error) in (
       select h.subscription_id, h.last_error from {schema}.job_history h where h.id = any(ids));
 
-  -- The jobs' steps are deleted, except the links to children, which later chunks must still find.
-  -- A link gets the `link_mark`, and stays until `erase_waits`, or for the 30 days in which an
-  -- interrupted erasure can be continued. A job whose event has expired may be another customer's,
-  -- so its links are deleted too, and select no children.
+  -- The jobs' steps are deleted, except the *links*, which are the steps that have started
+  -- children. Later chunks need a link to see that a child's parent was selected, so it gets the
+  -- `link_mark`. It stays until `erase_waits` deletes it, or for the 30 days in which an
+  -- interrupted erasure can be continued.
+  --
+  -- A job whose event has expired may be another customer's. Its links are deleted too, so that
+  -- they select no children.
   with links as (
     update {schema}.job_step s
     set selection = jsonb_build_object('erasure', {schema}.link_mark(w)), digests = null,
@@ -155,8 +165,8 @@ begin
 
   if deletes then
     perform {schema}.split_off_completed(ids);
-    -- A timer's key is left to the timer, because a repair would give a row without a key another
-    -- job.
+    -- A timer's unique key stays. Without it, the timer's repair would set another job for the
+    -- application's row.
     delete from {schema}.unique_key u where u.job_id = any(ids) and u.timer_time is null;
     delete from {schema}.job_history h where h.id = any(ids);
     delete from {schema}.job_attempt a where a.job_id = any(ids);
@@ -197,7 +207,8 @@ $$;
 create or replace function {schema}.erase_copies(w jsonb, out last bigint, out counts jsonb)
   language plpgsql as $$
 declare
-  -- The held keys that are selected, or whose job has expired.
+  -- The held keys with a reason to clear: those that are selected, and those of the selection's
+  -- tenant whose job has expired. If all tenants are searched, the `coalesce` is true.
   lanes bigint[] := array(
     select l.id
     from {schema}.lane l
@@ -212,7 +223,7 @@ declare
           and (select true from {schema}.job_history h where h.id = l.held_job_id limit 1)
             is null));
 
-  -- The subscriptions whose filter's error belongs to no stored job.
+  -- The subscriptions, of this tenant or of none, whose filter's error belongs to no stored job.
   subscriptions integer[] := array(
     select s.id
     from {schema}.subscription s
@@ -238,6 +249,7 @@ $$;
 create or replace function {schema}.erase_orphans(after bigint, out last bigint)
   language plpgsql as $$
 begin
+  -- The chunk ends at the 2,000th attempt. If fewer are left, `last` is null.
   select a.job_id into last from {schema}.job_attempt a where a.job_id > after
     order by a.job_id offset 1999 limit 1;
 

@@ -1,4 +1,5 @@
--- Decides which events and jobs an erasure covers.
+-- Decides which events and jobs an erasure covers. `erase.sql` runs the erasure's steps, which use
+-- these functions.
 --
 -- The *selection* `w` is a JSON object:
 --
@@ -15,8 +16,8 @@
 -- must be read again. `last` is null in the last chunk, whose upper bound is the largest bigint,
 -- 9223372036854775807.
 --
--- Clearing a row removes what selected it. So an erasure leaves *marks*, which are hashes of its
--- selection, for its later steps to find.
+-- Clearing a row removes the data by which it was selected. So an erasure leaves *marks* on such
+-- rows, which are hashes of its selection. Its later steps recognize the rows by these.
 --
 -- An erasure's *check* is the dry run that comes after it, and must find nothing.
 
@@ -27,8 +28,9 @@ create or replace function {schema}.link_mark(w jsonb) returns text language sql
   select jsonb_hash_extended(w - '{dry_run,last_seq,delete}'::text[], 0)::text
 $$;
 
--- Returns the value of the header `postrider-erased`. When deleting, it is specific to the
--- selection, so that another erasure cannot delete an event before its jobs.
+-- Returns the mark on a cleared event, which is the value of its header `postrider-erased`. An
+-- erasure that only clears writes 'true'. One that deletes writes a hash of its selection, so that
+-- another erasure cannot recognize the event by it, and delete the event before its jobs.
 create or replace function {schema}.erasure_mark(w jsonb) returns text language sql immutable as $$
   select case when (w -> 'delete')::boolean
     then 'deleting ' || jsonb_hash_extended(w - '{dry_run,last_seq}'::text[], 0)::text
@@ -53,9 +55,10 @@ create or replace function {schema}.is_selected(
         and headers ->> 'postrider-erased-with' = {schema}.link_mark(w))
 $$;
 
--- Returns whether an event is too new for an erasure. A discard or cancel event never is, because
--- it copies an older payload. Clearing removes the header that shows it to be one, so no cleared
--- event is too new either.
+-- Returns whether an event is too new for an erasure: its `seq` is above `last_seq`, and it has
+-- none of three headers. Two of them show a discard or cancel event, which copies an older payload
+-- and so must be erased however new it is. Clearing replaces these headers by `postrider-erased`,
+-- which must therefore count too.
 create or replace function {schema}.is_too_new(w jsonb, seq bigint, headers jsonb) returns boolean
   language sql immutable as $$
   select seq > (w -> 'last_seq')::bigint
@@ -63,7 +66,7 @@ create or replace function {schema}.is_too_new(w jsonb, seq bigint, headers json
       is not true
 $$;
 
--- Returns the selected jobs in the next chunk of the table `source`, which is 'job' or
+-- Returns the `ids` of the selected jobs in the next chunk of the table `source`, which is 'job' or
 -- 'job_history'.
 --
 -- The descendants of a selected job are selected too, because they get its data. An ancestor that
@@ -109,13 +112,16 @@ begin
     select * from finished where source = 'job_history'
   ),
 
-  -- The links from each child in the chunk to its parent, and on up to the first ancestor. `l` is
-  -- the row of `step_of_child`, from the parent's step and the children's group. `mark` equals
-  -- `link_mark(w)` if the parent is known to be selected without looking at it. A whole tenant
-  -- needs no links, because a child has its parent's tenant.
+  -- The links from each child in the chunk to its parent, and on up to the first ancestor. A whole
+  -- tenant needs no links, because a child has its parent's tenant.
+  --
+  -- `l` is the row of `step_of_child`, from the parent's step and the children's group. `mark`
+  -- equals `link_mark(w)` if the parent is known to be selected, even if it no longer exists.
   lineage as (
     select j.id, l.parent_id,
       case
+        -- The group lacks the subject's hash, or no subject is selected. Only a mark that
+        -- `erase_finished` has left on the parent's step can tell.
         when (hashtextextended(w ->> 'subject', 0) = any(l.owner_hashes)) is not true
           then l.selection ->> 'erasure'
         -- The group has the subject's hash, but perhaps from an event that is too new. In that case
@@ -125,6 +131,7 @@ begin
           where e.seq > (w ->> 'last_seq')::bigint and e.occurred_at <= l.began_at
             and w ->> 'subject' in (e.subject, e.key))
           then l.selection ->> 'erasure'
+        -- The subject's hash shows that an ancestor is selected.
         else {schema}.link_mark(w)
       end as mark
     from scanned j, lateral ({step_of_child(child => j.id)}) l
@@ -136,8 +143,9 @@ begin
     from lineage k, lateral ({step_of_child(child => k.parent_id)}) l
   ),
 
-  -- The ancestors that still exist. One whose event has expired may be another customer's, so
-  -- `has_result` is false for all, which keeps `chosen` from selecting that one.
+  -- The ancestors that still exist. `chosen` selects a job whose event has expired if it
+  -- `has_result`. That is false here, because such an ancestor may be another customer's, and must
+  -- not select its descendants.
   ancestors as (
     select a.*, false as has_result
     from (select distinct k.parent_id as id from lineage k) p,
@@ -177,6 +185,7 @@ begin
           (select e.headers from {schema}.event_at(j.event_seq, j.event_occurred_at) e))
         then false
 
+      -- The job's own columns decide, for a whole tenant and for an enqueued job.
       when is_whole_tenant or j.event_seq is null
         then {schema}.is_selected(w, j.tenant, null, j.key, j.arguments, null)
 
@@ -199,6 +208,8 @@ begin
     select k.id from descendants d join lineage k on k.parent_id = d.id
   )
 
+  -- With fewer than 2,000 jobs this is the last chunk, and `having` makes `last` null. Of the
+  -- descendants, only those in the chunk are returned.
   select
     (select max(id) from scanned having count(*) = 2000),
     array(

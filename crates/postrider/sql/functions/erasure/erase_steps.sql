@@ -1,13 +1,16 @@
 -- The steps of an erasure for what workflows store: groups, waits, and the results of children.
--- `erase_selection.sql` explains their parameters.
+-- Each call handles a chunk of rows above the id `after`, for the selection `w`, which says whose
+-- data is erased. `erase_selection.sql` explains these parameters, the results and the marks.
 --
 -- The group of a parent's children has the type `postrider.children`, and `postrider.orphans` once
 -- the parent's step is gone. The condition `m.job_id > 0` lets a query use the partial index
 -- `group_member_of_job`.
 
 -- The step `groups`: finishes the selected groups, so that cancelling their jobs does not record a
--- group's event. A group of children has no such event, so it is finished here only if the erasure
--- deletes, which also takes each group's name away.
+-- group's event. A group is selected if its name is the subject, or with its whole tenant.
+--
+-- An erasure that only clears leaves out the finished groups, and the groups of children, which
+-- have no such event. One that deletes takes all, because it also removes their names.
 create or replace function {schema}.erase_groups(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -60,8 +63,8 @@ begin
     return;
   end if;
 
-  -- Skips ahead to the first job with such an event. The ids of a job's discard and cancel events
-  -- are in its row of `job_step` with the empty name.
+  -- Skips ahead to the first job with such an event, and ends the call if this chunk has none. The
+  -- ids of a job's discard and cancel events are in its row of `job_step` with the empty name.
   select case count(*) when 2000 then max(s.job_id) end, min(s.job_id) filter (where s.has_event)
     into last, first_job
     from (
@@ -80,6 +83,7 @@ begin
     where s.job_id = any(jobs) and s.name = '' and i.id is not null
       and (select h.event_seq is null from {schema}.job_history h where h.id = s.job_id limit 1));
 
+  -- The events that are neither cleared nor selected yet.
   select array_agg(e.seq), array_agg(distinct e.occurred_at::date) into seqs, days
     from {schema}.event e
     where e.id = any(event_ids) and e.headers -> 'postrider-erased' is null
@@ -89,13 +93,16 @@ begin
     counts := jsonb_build_object('events', cardinality(seqs));
   elsif seqs is not null then
     perform {schema}.stop_copies(days);
+    -- Marks the events in `event`, and in the copies that maintenance is making of its partitions.
+    -- $1 is the new header, and $2 has the `seqs`.
     for target in select 'event' union all select * from {schema}.event_copies() loop
       execute format('update %s.%I e set headers = e.headers || $1 where e.seq = any($2)',
           {schema_literal}, target)
         using jsonb_build_object('postrider-erased-with', {schema}.link_mark(w)), seqs;
     end loop;
 
-    -- Their deliveries may have children with such events of their own, so read again.
+    -- The deliveries of these events may have children with such events of their own. Returning
+    -- `after` as `last` has the chunk read again.
     last := after;
   end if;
 end
@@ -108,8 +115,8 @@ create or replace function {schema}.copied_event(s {schema}.job_step) returns js
 $$;
 
 -- The step `waits`: clears the copies of selected events in the waits of any job, with the filters
--- that matched them. Also deletes the steps of expired jobs, and the links that `erase_finished`
--- has left.
+-- that matched them. Also deletes the steps of expired jobs, and the steps that `erase_finished`
+-- has marked and kept as links to children.
 create or replace function {schema}.erase_waits(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -119,6 +126,8 @@ declare
   ids bigint[];
   names text[];
 begin
+  -- The chunk ends at the 2,000th step. If fewer are left, `last` is null, and the largest bigint
+  -- stands for it below.
   select s.job_id into last from {schema}.job_step s where s.job_id > after
     order by s.job_id offset 1999 limit 1;
 
@@ -128,13 +137,16 @@ begin
       -- The step has a subject, so it is a wait, and no erasure has removed that subject yet.
       and (s.subject_hash is not null or s.subject <> 'erased')
       and s.kind is distinct from 'children'
+      -- A cleared copy is skipped, unless the erasure deletes, which removes its subject too.
       and (deletes or not e.event -> 'headers' ? 'postrider-erased')
-      -- A tenant's job may have waited for an event without a tenant.
+      -- The step's tenant and the event's are both tried, because a tenant's job may have waited
+      -- for an event without a tenant.
       and exists (
         select from (values (s.tenant), (e.event ->> 'tenant')) t(tenant)
         where {schema}.is_selected(w, t.tenant, s.subject, e.event ->> 'key', e.event -> 'data',
-          -- The headers for `is_selected`. They are read from the stored event, because
-          -- `erase_end_events` does not mark the wait's copy.
+          -- The headers for `is_selected`, which looks there for the mark on a discard or cancel
+          -- event. They come from the stored event, because `erase_end_events` does not mark the
+          -- wait's copy.
           case when e.event -> 'headers' ?| '{postrider-discarded-job,postrider-cancelled-job}'
             then (
               select o.headers - 'postrider-erased'
@@ -155,8 +167,8 @@ begin
       listed_up_to = null
     where s.job_id = any(ids) and (s.job_id, s.name) in (select * from unnest(ids, names));
 
-  -- Deletes the links that this erasure has marked, and keeps those of other erasures. For a step
-  -- without a mark the comparison is null, and the step is deleted if its job has expired.
+  -- A step with a mark is deleted if that is this erasure's, and kept if it is another's. For a
+  -- step without a mark the comparison is null, and the step is deleted if its job has expired.
   delete from {schema}.job_step s
     where s.job_id > after and s.job_id <= coalesce(last, 9223372036854775807)
       and coalesce(s.selection ->> 'erasure' = {schema}.link_mark(w),
@@ -176,11 +188,13 @@ create or replace function {schema}.clear_child_results(ids bigint[]) returns vo
   where m.job_id = any(ids) and m.job_id > 0 and (m.error <> '[erased]' or m.output <> 'null')
 $$;
 
--- The step `children`: clears results that outlive their child. These are those of a selected
--- tenant, and outputs that contain the selected payload.
+-- The step `children`: clears the results that `group_member` keeps for a parent, and that may
+-- outlive the child's job. It clears all those of a selected tenant, and the outputs that contain
+-- the selected payload.
 --
 -- It also clears the results whose parent's step is gone, which could be anybody's. They are not
--- counted, because the check of a finished erasure would fail as soon as another appears.
+-- counted, because the dry run that checks a finished erasure would fail as soon as another
+-- appears.
 create or replace function {schema}.erase_children(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -205,7 +219,8 @@ begin
     perform {schema}.clear_child_results(selected || orphans);
   end if;
 
-  -- The children are deleted by now, so the hash that selected them can go.
+  -- A group's `owner_hashes` has the hash of the subject, by which `selected_jobs` has found its
+  -- children. They are deleted by now, so that hash is removed too.
   if (w -> 'delete')::boolean and not (w -> 'dry_run')::boolean and w ? 'subject' then
     update {schema}.job_group g
       set owner_hashes = array_remove(g.owner_hashes, hashtextextended(w ->> 'subject', 0))
