@@ -1,11 +1,16 @@
--- Citus: on the coordinator, the application's functions are replaced by ones that call the
--- tenant's node.
+-- On a Citus cluster, an event or job must be stored on the node that has its tenant's rows. So on
+-- the coordinator, `citus_renew` replaces the application's functions, such as `record`, by ones
+-- that call that node. `postrider citus install` sets this up. A call then takes this way:
 --
--- Citus sends a call to a node only if it is alone in its statement and has constant arguments.
--- Otherwise it silently runs the call on the coordinator. So the replacements build such a
--- statement for `citus_call`, which `citus_distribute` creates, and which refuses to run anywhere
--- but beside the tenant's shard. All these functions run with the caller's role: for another role,
--- Citus would open another connection, and so another transaction.
+--   on the coordinator  the replaced `record`, then `citus_send`
+--   on the node         `citus_call`, then `citus_run`, then the real `record`
+--
+-- `citus_call` is the *router*, which `citus_distribute` creates. Citus sends its call to a node
+-- only if it is alone in its statement and has constant arguments, so `citus_send` builds such a
+-- statement. Otherwise Citus silently runs the call on the coordinator, which `citus_run` refuses.
+--
+-- All these functions run with the caller's role: for another role, Citus would open another
+-- connection, and so another transaction.
 
 -- On a node: runs a call, and returns its rows as a JSON array. `call` is the text of a function
 -- call without the schema, such as `record('a.b', ...)`.
@@ -28,7 +33,8 @@ begin
       hint = 'Repeat the transaction.';
   end if;
 
-  -- Citus commits in two phases, and a transaction that has notified cannot be prepared.
+  -- Turns the notification of engines off. Citus commits in two phases, and a transaction that has
+  -- notified cannot be prepared.
   perform set_config('postrider.wake', 'off', true);
   execute format('select jsonb_agg(r) from %s.%s r', {schema_literal}, call) into answer;
 end
@@ -56,6 +62,7 @@ declare
   part record;
   answers jsonb;
 begin
+  -- The `case` asks for the length only of an array, because anything else would raise an error.
   if (case jsonb_typeof(batch)
       when 'array' then jsonb_array_length(batch) > 10000
       else true end) then
@@ -92,10 +99,12 @@ begin
 end
 $$;
 
--- Replaces the application's functions on the coordinator by ones that route. This must be repeated
--- whenever the functions are installed again. The replaced functions keep their privileges. On
--- every node, the helpers become open to whoever may use the schema, because they add no rights to
--- the caller's.
+-- Replaces the application's functions on the coordinator by ones that route. Installing the
+-- functions undoes this, so `migrate/finish.sql` calls it again. The replaced functions keep their
+-- privileges.
+--
+-- On every node, it also lets whoever may use the schema call the helpers, because they add no
+-- rights to the caller's.
 create or replace function {schema}.citus_renew() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 declare
@@ -105,14 +114,15 @@ begin
     return;
   end if;
 
+  -- Keeps Citus from repeating the following statements on the other nodes.
   perform set_config('citus.enable_ddl_propagation', 'off', true);
   grant execute on function {schema}.citus_call, {schema}.citus_router,
     {schema}.citus_is_coordinator, {schema}.citus_shard, {schema}.citus_run, {schema}.citus_send,
     {schema}.citus_send_many to public;
 
-  -- For each function, `call` is the expression that sends its arguments to the node. `body` is the
-  -- statement that turns the answer into its result: the first %s stands for `call`, and a second
-  -- for the list of its result columns.
+  -- Builds two texts for each function. `call` is the expression that sends its arguments to the
+  -- node. `body`, from the list below, is the statement that turns the answer into the function's
+  -- result. Its first %s stands for `call`, and a second for the list of the result's columns.
   for routed in
     select p.oid, t.name, t.body,
       case
@@ -121,9 +131,9 @@ begin
           -- For a function `f` with two parameters, this gives
           -- `citus_send(tenant, concat(format('f(%L, %L', $1, $2), null, ')'))`.
           --
-          -- For `enqueue`, the last three parameters take the place of that `null`. During a
-          -- migration a node's `enqueue` may still lack them, so they are sent by name, and
-          -- `concat` leaves out those that are null.
+          -- For `enqueue`, the last three parameters, $15 to $17, take the place of that `null`.
+          -- During a migration a node's `enqueue` may still lack them, so they are sent by name,
+          -- and `concat` leaves out those that are null.
           select format('citus_send(tenant, concat(format(''%I(%s'', %s), %s, '')''))',
             t.name,
             string_agg('%L', ', '),
@@ -169,9 +179,10 @@ begin
 end
 $$;
 
--- Returns the distributed table by whose shards calls are routed. That is `wanted` if it is given,
--- and otherwise any table of the only colocation group. Once calls are routed, only the group that
--- is in use counts.
+-- Returns the distributed table by whose shards calls are routed: `wanted` if that is given, and
+-- otherwise any table, provided that all are in one colocation group. Once calls are routed, the
+-- table must be in the group that is in use. Refuses if there is no such table, or routing by it
+-- would not work.
 create or replace function {schema}.citus_choose(wanted text) returns regclass
   language plpgsql as $$
 declare
@@ -222,8 +233,8 @@ begin
 end
 $$;
 
--- Creates `citus_call` on every node, colocated with a table, unless it is there. Its parameter
--- `tenant` gets the type of the table's distribution column.
+-- Creates `citus_call` on every node, colocated with the table `relation`. Does nothing if that was
+-- done before. The parameter `tenant` gets the type of the table's distribution column.
 create or replace function {schema}.citus_distribute(relation regclass) returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
@@ -244,6 +255,8 @@ begin
         and a.attname = column_to_column_name(p.logicalrelid, p.partkey)),
     format('begin return %s.citus_run($1::text, $2); end', {schema_literal}));
 
+  -- Citus picks the node by the first argument. `force_delegation` has it send the call there
+  -- inside a transaction too.
   perform create_distributed_function({schema}.citus_router(), '$1', relation::text,
     force_delegation => true);
 end
@@ -298,7 +311,8 @@ create or replace function {schema}.citus_faults() returns table (fault text, na
 begin
   if not {schema}.citus_is_coordinator() then
     return query select 'citus_stray', s from {schema}.citus_strays() s;
-  -- Calls are not routed if `record_many` is a security definer, because its replacement is not.
+  -- Calls are not routed at all. The original `record_many` is a security definer and its
+  -- replacement is not, so `prosecdef` shows that the original is in place.
   elsif (
       select p.prosecdef from pg_proc p
       where p.oid = '{schema_in_literal}.record_many(jsonb)'::regprocedure) then
