@@ -1,8 +1,11 @@
 -- Recognizes a database that was moved to another server or loaded only in part, and repairs what
 -- it can. This is not about the move of one tenant, which `functions/moves` implements.
 --
--- Logical replication copies no sequence, and a dump keeps the transaction ids of the other server.
--- A schema-only dump lacks the rows of the one-row tables, which `migrate/begin.sql` restores.
+-- Logical replication copies no sequence, so numbers would be drawn twice. A dump keeps the other
+-- server's transaction ids in the relays' checkpoints. A schema-only dump lacks the rows of the
+-- one-row tables, which `migrate/begin.sql` restores.
+--
+-- The doctor calls `move_faults`, and a migration calls `repair_move`.
 
 -- Returns the highest value of the indexed column `name` in the partitioned table `parent`. With
 -- `days_max`, it reads only the default partition and that many of the newest days that have rows,
@@ -38,13 +41,14 @@ begin
 end
 $$;
 
--- Returns the highest number from a sequence to which other rows may still refer after its own row
--- is gone. Such a number must not be drawn again: a new endpoint, for example, would show the
--- deliveries of a deleted one. Reads whole tables.
+-- Returns the highest number from `sequence` to which rows still refer, although its own row may be
+-- gone. Such a number must not be drawn again: a new endpoint, for example, would show the
+-- deliveries of a deleted one. Reads whole tables. Returns null for a sequence that is not listed.
 create or replace function {schema}.highest_referred(sequence name) returns bigint
   language sql as $$
   select case sequence
-    -- An endpoint's id is the key of its deliveries, and of its rows in `routing_history`.
+    -- An endpoint's id is the key of its deliveries, and of its rows in `routing_history`. Those
+    -- rows have null as their subscription below.
     when 'endpoint_id_seq' then (
       select max(k.key::bigint)
       from (
@@ -78,8 +82,8 @@ create or replace function {schema}.highest_referred(sequence name) returns bigi
 $$;
 
 -- Returns the sequences that would draw a number which is already stored, each with the highest
--- stored number. With `days_max` the check is quick, and reads only that many days. Without it, the
--- check reads all rows.
+-- stored number. With `days_max` the check is quick: it reads only that many days of events and
+-- finished jobs, and no references. If `days_max` is null, it reads all rows.
 create or replace function {schema}.sequences_behind(days_max integer)
   returns table (sequence regclass, highest bigint) language plpgsql as $$
 declare
@@ -249,6 +253,8 @@ begin
       from {schema}.inbox_floor first_day, {schema}.setting s;
   end if;
 
+  -- If a sequence was behind, the database has come from another server, and so have all its
+  -- checkpoints. Otherwise only those that name a future transaction are discarded.
   {discard_checkpoints(is_foreign => is_behind)};
   if found then
     return next 'discarded a relay''s checkpoint from another server';

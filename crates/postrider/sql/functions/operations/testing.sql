@@ -60,7 +60,9 @@ begin
     perform {schema}.refuse('PR002', 'span', 'span: must be between zero and ten years');
   end if;
 
-  -- Jobs and lanes. The due time that marks an unjudged event is no real time, and stays.
+  -- Jobs and lanes. An unjudged event is marked by a due time that is no real time, and must stay:
+  -- for it, `nullif` gives null, and `coalesce` keeps the old value. The update is meant for all
+  -- jobs of a batch, so `keep_batches_whole` keeps a trigger from splitting them.
   perform {schema}.keep_batches_whole(true);
   update {schema}.job
     set due_at = coalesce(nullif(due_at, {unjudged_due_at}) - span, due_at),
@@ -78,8 +80,10 @@ begin
       held_until = held_until - span;
 
   -- The deadlines of waits move back only as far as the present. With a deadline in the past, a
-  -- wait would end without the events recorded since then that still await their fan-out. Deadlines
-  -- that reach the present keep their order, a microsecond apart, because it decides a race.
+  -- wait would end without the events recorded since then that still await their fan-out.
+  --
+  -- The deadlines of one job that reach the present keep their order, a microsecond apart, because
+  -- that order decides which step wins a race.
   update {schema}.job_step s
     set due_at = greatest(s.due_at - span, clock.at + ranked.place * interval '1 microsecond')
     from clock_timestamp() clock(at),
@@ -136,7 +140,8 @@ begin
   end loop;
   perform {schema}.keep_batches_whole(false);
 
-  -- A timer's snapshot stays finished. A new one would undo `advance_time` at the next start.
+  -- Forgets the snapshots of watches, but not those of timers. A timer would take a new snapshot at
+  -- the next start, which would undo `advance_time`.
   delete from {schema}.watch_snapshot s
     using {schema}.watch w
     where w.id = s.watch_id and w.timer is null;
