@@ -360,7 +360,6 @@ const FUNCTIONS: &[&str] = &[
     function!("steps/children"),
     function!("steps/races"),
     function!("released/races"),
-    function!("released/renamed"),
     function!("steps/step_cancellation"),
     function!("steps/step_record"),
     function!("core/jobs/job_control"),
@@ -434,11 +433,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 71;
+const FUNCTIONS_REVISION: i32 = 72;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x2a04_0e88_d746_5b41;
+const FUNCTIONS_HASH: u64 = 0xf353_7566_fefd_f061;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

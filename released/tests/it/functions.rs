@@ -1,8 +1,11 @@
 //! The SQL interface: functions with their argument names, types and defaults, and the instance
 //! settings.
 
+use postrider_testkit::TestDatabase;
+
 use crate::contract::Contract;
-use crate::release::{RELEASES, Restored, release};
+use crate::programs::Program;
+use crate::release::{RELEASES, Restored, compatible, release};
 
 /// The documented functions.
 const FUNCTIONS: [&str; 35] = [
@@ -71,6 +74,30 @@ const SETTINGS: &str = "
     from pg_attribute
     where attrelid = 'postrider.setting'::regclass and attnum > 0 and not attisdropped";
 
+/// Lists each way to call any function of Postrider, as its name and the types of the arguments.
+/// The generated functions of watches, timers, adoptions and frequent statements are left out.
+const CALLS: &str = r"
+    select format('%s(%s)', proname, (
+      select string_agg(format_type(type, null), ', ' order by n)
+      from unnest(proargtypes) with ordinality a (type, n)
+      where n <= given))
+    from pg_proc, generate_series(pronargs - pronargdefaults, pronargs::integer) given
+    where pronamespace = 'postrider'::regnamespace and proname !~ '^frequent_|_\d+(_|$)'
+    order by 1";
+
+/// The calls that version 0.3.0 has functions for, but never makes. Most served version 0.2.0.
+const NEVER_MADE: [&str; 9] = [
+    "admit_first_job(bigint, bigint)",
+    "children_results(bigint, text, integer)",
+    "finished_steps(bigint, bigint)",
+    "lanes_to_claim(bigint, bigint)",
+    "rows_at_once(bigint, bigint)",
+    "set_first_jobs_apart(integer)",
+    "start_children(bigint, bigint, text, jsonb, integer, boolean, interval)",
+    "tenant_export(jsonb)",
+    "tenant_list(jsonb)",
+];
+
 async fn sql_contract(restored: &Restored) -> Contract {
     let mut contract = Contract::default();
     let functions = restored.client.query(FACTS, &[&FUNCTIONS.as_slice()]).await.unwrap();
@@ -87,6 +114,36 @@ async fn sql_functions_keep_their_signatures() {
         let then = Restored::untouched(release).await;
         let now = Restored::migrated(release).await;
         sql_contract(&then).await.assert_kept_by(&sql_contract(&now).await, "record(text, text)");
+    }
+}
+
+/// A call that is under way during an upgrade goes on in the old function, with the old helpers.
+#[tokio::test]
+async fn an_upgrade_keeps_the_helpers_of_a_compatible_release() {
+    for release in compatible() {
+        let then = Restored::untouched(release).await.texts(CALLS).await;
+        let now = Restored::migrated(release).await.texts(CALLS).await;
+
+        let lost: Vec<_> = then.iter().filter(|call| !now.contains(call)).collect();
+        assert_eq!(lost, NEVER_MADE, "`released/dropped.sql` must spare {}", release.version);
+    }
+}
+
+#[tokio::test]
+async fn an_upgrade_drops_the_functions_that_only_a_locked_out_release_needs() {
+    let fresh = TestDatabase::create().await;
+    Program::current(&fresh.url()).ok(&["migrate"]).await;
+    let rows = fresh.client().await.query(CALLS, &[]).await.unwrap();
+
+    let mut needed: Vec<String> = rows.iter().map(|row| row.get(0)).collect();
+    for release in compatible() {
+        needed.extend(Restored::untouched(release).await.texts(CALLS).await);
+    }
+
+    for release in RELEASES {
+        let mut left = Restored::migrated(release).await.texts(CALLS).await;
+        left.retain(|call| !needed.contains(call));
+        assert!(left.is_empty(), "drop these of schema {}: {left:#?}", release.schema);
     }
 }
 

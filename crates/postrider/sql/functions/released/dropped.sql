@@ -1,11 +1,16 @@
 -- Drops the functions that a release had and that nothing calls any more. This is no migration, so
 -- that their callers are replaced in the same transaction.
+--
+-- The helpers of the previous release stay until that release is locked out. A call that began
+-- before the upgrade has committed still runs the old function, and would fail without its helper.
+-- Such a call may be part of an application's transaction.
 
 -- From the first release, with schema 26.
 drop function if exists {schema}.check_size(integer, integer);
 
 -- Last in version 0.1.1.
 drop function if exists
+  {schema}.answer_call({schema}.job_step, timestamptz, timestamptz),
   {schema}.await_type(text, timestamptz),
   {schema}.awaited_event({schema}.job_step, boolean),
   {schema}.check_step(bigint, text, integer),
@@ -22,20 +27,9 @@ drop function if exists
   {schema}.claim_unique_job(integer, text, jsonb, bigint, text[], interval, timestamptz, boolean),
   {schema}.record_discard({schema}.job_history);
 
--- Last in version 0.3.0.
-drop function if exists
-  {schema}.adopt_record(integer, {schema}.adoption_row),
-  {schema}.cancel_enqueued(bigint, text),
-  {schema}.cancel_waiting_jobs(bigint[], text),
-  {schema}.check_expiry(jsonb, integer),
-  {schema}.finished_step_names(bigint),
-  {schema}.is_moved_job({schema}.job_state, text),
-  {schema}.set_expiry(bigint, jsonb),
-  {schema}.timer_cover({schema}.subscription, interval, timestamptz, jsonb),
-  {schema}.timer_cover_piece({schema}.watch, jsonb[]),
-  {schema}.timer_row(text, regclass, text, interval, interval, text, text, text, boolean),
-  {schema}.watch_record(text, text, jsonb, text, text),
-  {schema}.watch_row(regclass, text, text, text[], text, text, text, boolean);
+-- Last in version 0.3.0. Today's `watch_record` has one more parameter, with a default, so a call
+-- with five arguments would otherwise be ambiguous.
+drop function if exists {schema}.watch_record(text, text, jsonb, text, text);
 
 -- These names are gone altogether, so they are dropped with any parameters.
 do $$
@@ -47,11 +41,8 @@ begin
     where p.pronamespace = {schema_literal}::regnamespace and p.proname in (
       -- Last in version 0.2.0.
       'batch_parts', 'key_hashes',
-      -- Last in version 0.3.0.
-      'answer_call', 'batch_rows', 'call_groups_of_jobs', 'call_waits', 'choose_in_own_lane',
-      'choose_in_shared_lane', 'choose_whole_rows', 'end_calls', 'first_rows', 'fitting_rows',
-      'follow_retry', 'own_lane', 'running_rows', 'shared_lane_head', 'tenant_export',
-      'tenant_list')
+      -- Last in version 0.3.0, which never called them.
+      'tenant_export', 'tenant_list')
   loop
     execute format('drop function %s', unused);
   end loop;
