@@ -1,5 +1,9 @@
 -- Children: the jobs that a step starts and waits for. The step's job is their *parent*.
 --
+-- The parent's engine calls `start_children`, and snoozes the parent until the children have ended.
+-- A later run reads their results with `children_results`. `steps.sql` explains the parameters
+-- `token`, `shift` and `w`, and `groups.sql` explains groups.
+--
 -- The children of one step form a closed group of the type `postrider.children`. When that group
 -- finishes, it wakes the parent's wait instead of recording an event. The step's `subject` is the
 -- name of the group. No id links the two, so a tenant's move has none to translate.
@@ -11,8 +15,10 @@
 -- An `error` in `group_member` stays when the child is retried, until the parent collects the
 -- results again. That way, every run of the parent gets the same results.
 
--- Returns whether the child `m` has completed. Usually its copied output shows that. If the output
--- was erased, the child has completed if it has left `job` without an `ended_as` or a real error.
+-- Returns whether the child whose row of `group_member` is `m` has completed. Usually its copied
+-- output shows that. An erasure may have removed the output, so the child has also completed if it
+-- has left `job`, was neither discarded nor cancelled (`ended_as`), and has no error other than the
+-- erasure's placeholder.
 create or replace function {schema}.has_child_completed(m {schema}.group_member) returns boolean
   language sql stable as $$
   select m.output is not null
@@ -129,7 +135,8 @@ begin
     from {schema}.enqueue_many({schema}.as_children(jobs, job_tenant)) e
     order by e.batch_place);
 
-  -- Marks the children as awaited. Those that have a `job.place` are in an ordered lane.
+  -- Marks the children as awaited, and collects the lanes of those that run in order. Only they
+  -- have a `job.place`.
   with marked as (
     update {schema}.job j
     set is_awaited = true
@@ -212,8 +219,9 @@ begin
     where s.job_id = continue_children.job_id and s.name = continue_children.name;
   children_group_id := ({schema}.children_of(step)).id;
 
-  -- A step loses its hash when its job ends, or when `reopen_children` reopens it. Either way this
-  -- run is a retry, so the group becomes unfinished again.
+  -- The step's `subject_hash`, by which a wake-up finds it, is cleared when its job ends, or when
+  -- `reopen_children` reopens the step. Either way this run is a retry, so the group becomes
+  -- unfinished again.
   if step.subject_hash is null and children_group_id is not null then
     update {schema}.job_group g
       set cancelled_at = null,
@@ -285,8 +293,9 @@ $$;
 -- Each is the text of a JSON object with the `job_id`, and either an `output` or an `error`. A page
 -- ends after 1,000 results, or once it exceeds 1 MiB.
 --
--- A later run may list its children in another order. `places` then has, for each child of the
--- page, the index under which it was started.
+-- `places` is null unless this run lists its children in another order. It then has, for each child
+-- of the page, the index under which that child was started. If the first two children were
+-- swapped, the first page's `places` begin with 1 and 0.
 create or replace function {schema}.children_results(
   job_id bigint, name text, first_place integer, places integer[])
   returns setof text language plpgsql stable security definer
@@ -312,7 +321,8 @@ begin
   children_group_id := ({schema}.children_of(step)).id;
 
   -- `asked.place` is a child's index in this run, and `stored.place` the index under which it was
-  -- started. A child whose row was erased yields a row of nulls.
+  -- started. A child whose row was erased yields a row of nulls, which becomes the error '[erased]'
+  -- with the job id 0.
   for child in
     select m.*
     from generate_series(
@@ -365,7 +375,9 @@ begin
       where m.group_id = children_group_id
         and m.place is not null
         and not {schema}.has_child_completed(m)
-        -- A child can still succeed if it is unfinished, or is in the history and not erased.
+        -- Finds a child that cannot succeed any more. The `coalesce` is true for a child that is
+        -- unfinished, or is in the history and can be retried. It is false for one that an erasure
+        -- has touched, and null for one that is no longer stored.
         and coalesce(
           (select true from {schema}.job j where j.id = m.job_id),
           (select {reason_of(job => h)} <> 'erased'
@@ -383,8 +395,9 @@ declare
   child_output jsonb;
   problem text;
 begin
-  -- The first search is bounded, so that it reads one day of the history. The second is for a
-  -- clock that a test has moved.
+  -- The first search is limited to the next hour, so that it need not read every daily partition of
+  -- the history. The second is for a clock that a test has moved. A job without an output yields
+  -- JSON null, so `child_output` stays SQL null only if the job has not completed.
   select coalesce(h.output, 'null')
     into child_output
     from {schema}.job_completed h

@@ -60,14 +60,16 @@ declare
   answers json[] := '{}';
   bytes bigint := 0;
 begin
-  -- A full notification queue would fail the call, so nothing is sent once it is half full.
+  -- For a minute after `following`, engines notify the followers of ended jobs and new log entries.
+  -- A full notification queue would fail this call, so nothing is sent once the queue is half full.
   if announces and pg_notification_queue_usage() < 0.5 then
     perform pg_notify({channel}, 'following');
   end if;
 
-  -- Most requests are for unfinished jobs without news. This query drops those with one or two
-  -- probes each. It keeps a request if `job` has no such enqueued job, or if the log has new
-  -- entries.
+  -- Most requests are for unfinished jobs without news, which this query drops with one or two
+  -- probes each. It keeps a request in two cases:
+  -- - The first subquery has no row, and so is null: the job has ended, or no such job exists.
+  -- - The request is for the log, which has an entry beyond `after`.
   for request in
     select r.*
     from rows from (
@@ -97,7 +99,8 @@ begin
       from {schema}.job_log(request.job_id, request.after, request.tenant, request.kind) e) end;
     continue when status.state in ('pending', 'running') and entries is null;
 
-    -- The output may be missing because it was erased.
+    -- A request without `after` is for the result. If an erasure has removed the output, a
+    -- placeholder says so.
     if status.state = 'completed' and status.output is null and request.after is null then
       status.output := {erased_output(id => request.job_id)};
     end if;

@@ -1,5 +1,6 @@
--- Cancels groups. The caller's transaction cancels the first members, and engines cancel the rest
--- through `check_group`.
+-- Cancels groups of jobs, for `cancel_group` and for a parent that no longer needs its children.
+-- The caller's transaction cancels up to 1,000 members, and engines cancel the rest through
+-- `check_group` in `groups.sql`.
 --
 -- A group's `cancel_from` is the lowest id of a member that may still have to be cancelled. It is
 -- null once there is none.
@@ -14,6 +15,7 @@ create or replace function {schema}.cancel_members(g {schema}.job_group) returns
   language plpgsql as $$
 declare
   members_max constant integer := 1000;
+  -- Only a group of children has a type that starts with `postrider.`.
   cancel_text text := case
     when starts_with(g.type, 'postrider.') then 'cancelled with its parent or group'
     else 'cancelled with its group'
@@ -30,6 +32,7 @@ begin
       -- A unique job that existed before it joined is not cancelled, because others have asked for
       -- it too.
       and not m.was_found
+      -- The member is unfinished, and has not been asked to stop yet.
       and (select j.cancel_requested_at is null from {schema}.job j where j.id = m.job_id)
     order by m.job_id
   loop
@@ -57,8 +60,8 @@ begin
 end
 $$;
 
--- Marks a group as cancelled, and cancels its first members. Wakes the group, so that engines
--- cancel the rest.
+-- Marks a group as cancelled, and cancels its first members. A `cancel_from` of 0 starts with the
+-- lowest id. The row of `group_call` is a wake-up, which makes engines cancel the rest.
 create or replace function {schema}.begin_cancelling(group_id bigint) returns void
   language plpgsql as $$
 declare

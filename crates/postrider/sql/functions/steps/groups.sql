@@ -1,7 +1,10 @@
--- Groups of jobs: how one is closed, counted and finished.
+-- Groups of jobs: how one is closed, counted and finished. An application enqueues jobs as
+-- *members* of a group, and then *closes* it. Once all members have ended, the group *finishes*,
+-- and records an event with their counts.
 --
--- A group has no counter. Instead, each closed group awaits one of its unfinished members, and then
--- another. The members are counted only when no unfinished one is left.
+-- A group has no counter, which the end of every member would have to update. Instead, a closed
+-- group awaits one of its unfinished members, and when that has ended, another. The members are
+-- counted only when no unfinished one is left.
 --
 -- Engines check only the groups that have a *wake-up*, which is a row of `group_call`:
 --
@@ -27,8 +30,9 @@ begin
 
   insert into {schema}.group_call (job_id) values (old.id);
 
-  -- A debounced job is marked `is_awaited` too, so that its end wakes its successors. It cannot be
-  -- a child.
+  -- `is_awaited` has two further uses. A debounced job is marked so that its end wakes the jobs
+  -- that come after it, and is never a child. Any other job that was running may be a child that
+  -- has just completed, whose parent needs its output.
   if old.debounced_at is not null then
     perform {schema}.wake_successors(old);
   elsif old.state = 'running' then
@@ -110,7 +114,9 @@ create or replace function {schema}.close_group(name text, type text, tenant tex
 declare
   the_group {schema}.job_group := {schema}.lock_group(tenant, name);
 begin
-  -- An engine records the group's event later, so its type is checked now, with sample counts.
+  -- An engine records the group's event later, so errors are raised now, while the caller can see
+  -- them. The first check rejects a reserved type. The second rejects a type that may not be
+  -- recorded, or whose schema refuses these sample counts. The nulls are positions in a batch.
   perform {schema}.check_undeclared(type, null) where starts_with(type, 'postrider.');
   perform {schema}.check_unfit(
     type, '{"total": 1, "completed": 1, "discarded": 0, "cancelled": 0}', null);
@@ -142,6 +148,8 @@ begin
       'discarded', count(*) filter (where member.state = 'discarded'),
       'cancelled', count(*) filter (where member.state = 'cancelled'))
     from (
+      -- A member's state, or null if it has completed. `offset 0` keeps these probes from being
+      -- repeated for each count above.
       select coalesce(
         (select j.state from {schema}.job j where j.id = m.job_id),
         m.ended_as,
@@ -214,8 +222,9 @@ create or replace function {schema}.try_finish_group(g {schema}.job_group) retur
   language plpgsql as $$
 declare
   -- An unfinished member, or 0 if there is none. The newest members tend to end last, so the 100
-  -- newest are tried first. The search then goes down from the member that was awaited before, so
-  -- that all searches together read each older member only once.
+  -- newest are tried first. The search then goes down from the member that was awaited before, or
+  -- the first time from the largest bigint. All searches together thus read each older member only
+  -- once.
   awaited bigint := coalesce((
     select candidate.job_id
     from (
@@ -242,7 +251,9 @@ begin
       where free.id = g.id and free.awaited_job_id is distinct from awaited
       for no key update skip locked);
 
-  -- Goes on only if no member is unfinished, and no transaction is adding one.
+  -- Locks the group if no member is unfinished. The lock is skipped while a transaction is adding a
+  -- member. The group also stays unfinished while its tenant is moving, or while another group has
+  -- the jobs that were meant for it (see `check_group_tenant`).
   perform
     from {schema}.job_group free
     where free.id = g.id and free.finished_at is null and awaited = 0
@@ -322,6 +333,7 @@ declare
 begin
   select * into the_group from {schema}.job_group g where g.id = group_id;
 
+  -- The group is being cancelled, and members are left (see `group_cancel.sql`).
   if the_group.cancel_from is not null then
     select *
       into the_group
@@ -339,6 +351,7 @@ begin
     return null;
   end if;
 
+  -- The awaited member has ended, or none has been chosen.
   if not exists (select from {schema}.job j where j.id = the_group.awaited_job_id) then
     perform {schema}.try_finish_group(the_group);
     select * into the_group from {schema}.job_group g where g.id = group_id;
@@ -348,9 +361,9 @@ begin
 end
 $$;
 
--- Marks the awaited members that are pending, and deletes the wake-ups that are no longer needed.
--- `call_ids` are the wake-ups, and `job_ids` has the result of `check_group` for each. Returns the
--- ids of the deleted wake-ups.
+-- Sets `is_awaited` on the awaited members that are pending, and deletes the wake-ups that are no
+-- longer needed. `call_ids` are the wake-ups. `job_ids` has the result of `check_group` for each: a
+-- member, 0 or null. Returns the ids of the deleted wake-ups.
 create or replace function {schema}.watch_members(call_ids bigint[], job_ids bigint[])
   returns bigint[] language plpgsql as $$
 declare
@@ -364,8 +377,9 @@ begin
       where p.id = any(job_ids) and p.state = 'pending' and p.is_awaited is null
       for no key update skip locked));
 
-  -- A wake-up is deleted if its group needs none, or once the awaited member is marked. The end of
-  -- that member will insert the next wake-up.
+  -- A wake-up is deleted if its group needs none (null), or once the awaited member is marked,
+  -- because the end of that member will insert the next wake-up. No job has the id 0, so the
+  -- wake-up of a group that must be checked again stays.
   with answered as (
     delete from {schema}.group_call d
     where d.id = any(array(
@@ -404,6 +418,7 @@ begin
   replaced_ids := {schema}.wake_groups_of_jobs(after);
 
   for wake_up in select * from {schema}.next_group_calls(1000, after) loop
+    -- A wake-up that still names a job is left for a later call of `wake_groups_of_jobs`.
     if wake_up.group_id is not null then
       wake_up_ids := wake_up_ids || wake_up.id;
       awaited_job_ids := awaited_job_ids || {schema}.check_group(wake_up.group_id);
@@ -417,6 +432,7 @@ begin
   end loop;
 
   -- The members are marked last, so that they are not locked while a large group is counted.
+  -- `note_handled` lets later reads skip the deleted wake-ups (see `scan_position.sql`).
   perform {schema}.note_handled(
     'group_call', replaced_ids || {schema}.watch_members(wake_up_ids, awaited_job_ids));
 

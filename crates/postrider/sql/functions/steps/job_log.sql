@@ -1,13 +1,15 @@
 -- A job's log: the entries that its handlers have appended, numbered from 1 across all attempts.
+-- Engines write them with `append_log`, and applications read them with `job_log`.
 --
--- Each append locks the job's row of `job_step` that has no name. Entries therefore commit in the
--- order of their numbers, and a reader that continues after a number misses none.
+-- A job has one row in `job_step` whose name is empty, for what concerns the whole job. Each append
+-- locks that row. Entries therefore commit in the order of their numbers, and a reader that
+-- continues after a number misses none.
 --
 -- An entry without `data` is a *gap*. It stands for the entries that were dropped at that point,
 -- and counts them in `dropped`.
 
--- Converts the JSON text of an entry to jsonb. Returns null if the text is invalid, or if the entry
--- cannot be stored within `bytes_max`.
+-- Converts the JSON text of an entry to jsonb. Returns null if the text is null or invalid, if the
+-- entry would print as more than `bytes_max`, or if exponents such as 1e9999 expand it greatly.
 create or replace function {schema}.storable_entry(json_text text, bytes_max integer) returns jsonb
   language plpgsql stable as $$
 declare
@@ -46,7 +48,7 @@ begin
   end loop;
 
   -- A handler that has completed its job in a transaction may go on logging for a minute, unless
-  -- the job's arguments or its event have been erased.
+  -- the job's arguments or its event have been erased. Erased arguments are JSON null.
   select h.tenant, h.attempt
     into tenant, attempt
     from {schema}.job_history h
@@ -64,11 +66,12 @@ begin
 end
 $$;
 
--- Appends a chunk of a run's entries to the log. `chunk` is its number within the run, by which a
--- repeated call is recognized and ignored. Returns whether the log has room for more.
+-- Appends a *chunk*, which is the entries that an engine sends at one time, to the log. `chunk` is
+-- its number within the run, by which a repeated call is recognized and ignored. Returns whether
+-- the log has room for more, or false if the job may no longer log.
 --
 -- The arrays have one element for each entry: its level, its JSON text, and for a gap the number of
--- entries that the engine has dropped. An entry that exceeds a limit becomes a gap too.
+-- entries that the engine has dropped. An entry that exceeds a limit becomes a gap of one.
 create or replace function {schema}.append_log(
   job_id bigint, token bigint, chunk integer, levels text[], json_texts text[], gaps integer[])
   returns boolean language plpgsql security definer
@@ -89,8 +92,8 @@ begin
     return false;
   end if;
 
-  -- Locks the row without a name. `on conflict` does so even if the condition of its update is
-  -- false.
+  -- Creates or locks the job's row with the empty name. `on conflict` locks it even if the
+  -- condition of the update is false.
   insert into {schema}.job_step as s
       (job_id, name, tenant, started_at, finished_at, check_at, has_log)
     values (append_log.job_id, '', job.tenant, now(), now(), {schema}.next_step_check(now()), true)
@@ -122,7 +125,9 @@ begin
     -- A gap right after another one only raises that one's count, up to the largest integer.
     if data is null and latest.dropped > 0 then
       latest.dropped := least(latest.dropped + greatest(given.dropped, 1)::bigint, 2147483647);
-      -- Replaces the last new entry. If there is none, the gap is a stored one, and comes first.
+      -- Usually `latest` is the last element of `entries`, which is replaced. If `entries` is
+      -- empty, `latest` is a gap that an earlier call has stored. It then becomes the first
+      -- element, and the insert below updates its row.
       entries[greatest(cardinality(entries), 1)] := latest;
       continue;
     end if;

@@ -1,10 +1,12 @@
--- Notes two oversights of a handler whose job completes all the same:
+-- Engines note two oversights of a handler here, so that people can see them although the job
+-- completes:
 --
 -- - An *unseen* failure: a step has failed, and the handler never looked at the failure.
 -- - A *dropped* output: the handler returned a value after it had called `complete`.
 --
--- The notes are in the job's row of `job_step` that has no name, so they move, expire and are
--- erased with its steps. They contain only names of steps, and neither errors nor values.
+-- A job has one row in `job_step` whose name is empty, for what concerns the whole job. The notes
+-- are in that row, so they move, expire and are erased with the job's steps. They contain only
+-- names of steps, and neither errors nor values.
 
 -- Notes the unseen failure of a step, for up to 20 steps of a job. Does nothing unless the job is
 -- leased under `token`, or has completed.
@@ -32,8 +34,9 @@ begin
 end
 $$;
 
--- Returns whether a job has completed with another output than the JSON text that its handler has
--- `returned` afterwards, and notes that if so.
+-- `returned` is the JSON text of the value that a handler has returned after `complete`. If it
+-- differs from the job's stored output, it is dropped: this function notes that, and returns true.
+-- It returns false if the two are equal, if the job has not completed, or if its output was erased.
 create or replace function {schema}.note_dropped_output(job_id bigint, returned text)
   returns boolean language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$

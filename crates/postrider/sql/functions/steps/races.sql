@@ -2,6 +2,9 @@
 --
 -- The steps and waits of the branches are ordinary ones. The engine decides the race, and then
 -- stores it as a step whose result names the winner.
+--
+-- `steps.sql` explains the kinds of steps, the parameters `token` and `shift`, and why conditions
+-- are wrapped in `is true`. `waits.sql` explains the verdicts of `judge_wait`.
 
 -- Checks an open wait of a running job again, for a race. Returns its `result` if it is over, and
 -- otherwise the `delay` until its deadline. `rival_at` is the time at which the wait of another
@@ -31,8 +34,9 @@ begin
   judged := {schema}.judge_wait(step, at, 2000);
   step := judged.w;
 
-  -- A sleep that is over must not beat an earlier event that is not listed yet. That matters only
-  -- if the job has an open wait for an event or a condition.
+  -- A sleep, which has no `type`, must not win against an event that occurred before its deadline
+  -- but is not *listed* yet, so that no wait can find it (see `wait_listing.sql`). That matters
+  -- only if the job has an open wait for an event or a condition.
   if judged.verdict = 'over'
     and step.type is null
     and exists (
@@ -58,7 +62,8 @@ begin
 
   delay := greatest(step.due_at - at, '0');
 
-  -- A wait for an event may yet turn out to have ended before its rival.
+  -- A wait for an event, which has a `type` but no `kind`, may yet turn out to have ended before
+  -- its rival: its search has not come to a result, or events up to `rival_at` are still unlisted.
   if rival_at is not null
     and step.kind is null
     and step.type is not null
@@ -89,6 +94,8 @@ begin
     return {step_ended_at(step => step)};
   end if;
 
+  -- The first event that was listed for the condition since its last check. `wait_streams` gives a
+  -- hash for each tenant and type whose events count.
   select min(next.occurred_at)
     into changed_at
     from unnest({schema}.wait_streams(step)) stream(hash)
@@ -170,8 +177,8 @@ begin
 end
 $$;
 
--- Keeps events from ending a wait that its handler has given up. Events find a wait by its hash,
--- which is restored if the handler asks for the wait again.
+-- Keeps events from ending a wait that its handler has given up. Events find a wait by its
+-- `subject_hash`, so that is cleared. It is restored if the handler asks for the wait again.
 create or replace function {schema}.leave_wait(job_id bigint, token bigint, name text)
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$

@@ -1,10 +1,14 @@
--- Reads the queues `wait_feed`, `wait_call` and `group_call` without scanning their deleted rows,
--- which an old snapshot keeps in the indexes.
+-- Reads the queues `wait_feed`, `wait_call` and `group_call`, from which engines learn which waits
+-- and groups to check. Their rows are deleted as soon as they are handled. An old snapshot keeps
+-- those rows in the indexes, and a plain `order by id limit n` would then scan all of them.
 --
 -- For each queue, `scan_position` stores the *unhandled set*: the ids that its rows may still have.
 -- A reader scans only the ranges of that set. One transaction at a time works on a queue, and
 -- removes the ids of the rows that it has deleted from the set. The id of a row that commits late
 -- is still in the set, so no full scan is ever needed.
+--
+-- For example, if the rows 1 to 9 were handled except for 4, which has not committed yet, the set
+-- has 4 and all ids from 10 on.
 --
 -- A changed set is stored as a new row. After updates, each reader would have to pass over the old
 -- row versions.
@@ -24,7 +28,8 @@ declare
     pg_sequence_last_value(format('%s.%s_id_seq', {schema_literal}, queue)::regclass) + 1;
 begin
   -- The stored set is valid only if it contains all future ids. Logical replication copies the set
-  -- but not the sequence, which then draws handled ids again. All ids are unhandled in that case.
+  -- but not the sequence, which then draws handled ids again. In that case, and if no set is
+  -- stored, all ids count as unhandled.
   return case when stored @> int8range(next_id, null) then stored else '{[0,)}' end;
 end
 $$;
@@ -80,12 +85,13 @@ create or replace function {schema}.next_group_calls(rows_max integer, after big
   limit rows_max
 $$;
 
--- Returns the set `unhandled` without its ranges that have no row, which rollbacks leave behind.
+-- Returns the set `unhandled` without its ranges that have no row. An insert that rolls back leaves
+-- such a range behind, because its id is never handled.
 --
--- An insert locks the table before it draws an id. So while no other transaction holds that lock,
--- no row can appear below a handled id. The set is returned unchanged if another transaction holds
--- the lock. It is also unchanged above READ COMMITTED, where the caller's snapshot may be older
--- than the check of the locks.
+-- A range may also look empty because its row has not committed yet. But an insert locks the table
+-- before it draws an id, so that is impossible while no other transaction holds that lock. The set
+-- is returned unchanged if another transaction does. It is also unchanged above READ COMMITTED,
+-- where the caller's snapshot may be older than the check of the locks.
 create or replace function {schema}.without_gaps(queue text, unhandled int8multirange)
   returns int8multirange language plpgsql as $$
 declare

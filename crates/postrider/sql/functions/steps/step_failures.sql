@@ -1,17 +1,18 @@
--- The failures of steps, and what they mean for the attempts of their job.
+-- The failures of steps, and what they mean for the attempts of their job. Engines call these
+-- functions. `steps.sql` explains the kinds of steps, and `token` is the job's lease token.
 --
 -- A step with attempts of its own is stored with the kind `failure` once it has failed. It stays
 -- unfinished while it has attempts left, and `since` is then the time of its next attempt.
 --
--- A job that makes progress gets its attempts back, but only after the run. An update of its row
--- during the run would wait for the handler's transactions, and make them fail under REPEATABLE
--- READ.
+-- A job that makes progress, by storing a step, gets its earlier attempts back. `end_run` does that
+-- only after the run. An update of the job's row during the run would wait for the handler's
+-- transactions, and make them fail under REPEATABLE READ.
 
 -- Counts a failure of a step with attempts of its own. Returns how many `attempts` have failed, and
 -- `is_final` if this was the last, which finishes the step with its error.
 --
--- Returns nulls if the step has already finished, in a transaction of which the engine did not
--- learn.
+-- Returns nulls if the step has already finished. Its result was then committed by a transaction
+-- whose success the engine did not see.
 create or replace function {schema}.fail_step(
   job_id bigint, token bigint, name text, error text, max_attempts integer, duration interval,
   out attempts integer, out is_final boolean)
@@ -69,8 +70,9 @@ $$;
 
 -- Returns whether a step or a wait has become due between a job's last run and the time `at`.
 --
--- If one has, the job runs for that step or wait, and its other failed steps stay in their backoff.
--- If none has, an operator has made the job due in order to end that backoff.
+-- The engine asks this to learn why a job with failed steps runs. If a step or wait has become due,
+-- the job runs for that one, and its other failed steps stay in their backoff. If none has, an
+-- operator has made the job due in order to end that backoff.
 create or replace function {schema}.has_due_step(job_id bigint, at timestamptz) returns boolean
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -131,8 +133,9 @@ create or replace function {schema}.end_run(
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
-  -- Forgives the attempts before this one, and for 'all' this one too. `attempts_before` counts
-  -- those that were forgiven earlier, which are subtracted.
+  -- Counts the attempts to forgive. `attempts_before` counts those that were forgiven earlier,
+  -- which are subtracted. In attempt 5, with 1 forgiven earlier, 'all' forgives 4 and 'earlier'
+  -- forgives 3. `attempt` itself never falls, so the job gets that many `extra_attempts` instead.
   select case
       when forgives in ('all', 'earlier')
         or (forgives = 'if_progress' and {made_progress(job => j)})
@@ -153,12 +156,13 @@ begin
       where j.id = end_run.job_id;
   end if;
 
-  -- A condition whose check has failed is checked again after the job's backoff. Without its hash,
-  -- no event wakes it before that.
+  -- A condition whose check has failed is checked again after the job's backoff. Events find a wait
+  -- by its `subject_hash`, so clearing that keeps them from waking the job earlier.
   update {schema}.job_step s
     set subject_hash = null
     where s.job_id = end_run.job_id and s.name = any(begun) and s.kind = 'condition';
 
+  -- A step has no result if it has no row, is unfinished, or has finished as a failure.
   unfinished := array(
     select b.name
     from unnest(begun) b(name)

@@ -1,5 +1,6 @@
--- A job's *record*, with which an engine checks a run against the earlier runs of that job. It is
--- kept in these columns of the job's row of `job_step` that has no name:
+-- A job's *record*, with which an engine checks a run against the earlier runs of that job. After a
+-- deployment, the handler may ask for other steps than before, which is a *difference*. The record
+-- is kept in these columns of the job's row of `job_step` whose name is empty:
 --
 --   first_version    the workflow version that first asked for a step
 --   highest_version  the highest workflow version that has continued the job; no lower one may
@@ -10,6 +11,9 @@
 --
 -- A held job is an ordinary pending job. Each of its runs stops at the difference again, until new
 -- code or an operator removes that difference.
+--
+-- `steps.sql` explains the parameters `token` and `shift`, and why some conditions in the queries
+-- are wrapped in `is true`.
 
 -- Returns a job's first and highest workflow version as an array, or null if it has no steps. A job
 -- that release 0.2.0 began has steps but no record, and counts as workflow version 1.
@@ -29,12 +33,13 @@ end
 $$;
 
 -- Returns the outline of a job that release 0.2.0 began. That release did not note which steps ran
--- inside other steps, and a later run rightly leaves those out. So the outline excuses every step
--- that ended while another one ran.
+-- inside other steps, and a later run rightly leaves those out. So every step that ended while
+-- another one ran is *excused*, which means that no run has to ask for it.
 create or replace function {schema}.outline_of_older_steps(job_id bigint) returns jsonb
   language sql stable as $$
   with steps as materialized (
     select s.name, s.started_at, s.finished_at,
+      -- Whether the step has run code, unlike a sleep or a wait.
       s.due_at is null or s.kind = 'failure' as is_work
     from {schema}.job_step s
     where s.job_id = outline_of_older_steps.job_id and s.name <> ''
@@ -234,8 +239,8 @@ begin
       and s.name = ''
       and s.hold is not null
       and (
-        -- A job that is due beyond the horizon is being moved to another database, and stays as it
-        -- is.
+        -- A move to another database holds a job by making it due after `tenant_horizon`. Such a
+        -- job stays as it is. The `coalesce` accepts any job if `subscriptions` is null.
         select j.due_at < {schema}.tenant_horizon()
           and coalesce(j.subscription_id = any(subscriptions), true)
         from {schema}.job j
@@ -270,8 +275,8 @@ create or replace function {schema}.uncommitted_steps(job_id bigint, token bigin
 begin
   missing := names;
 
-  -- The second look is for a transaction that has committed between the first look and the test of
-  -- the lock.
+  -- Each look keeps the names that have no finished row. The second look is for a transaction that
+  -- has committed between the first look and the test of the lock.
   for look in 1..2 loop
     missing := array(
       select n.name

@@ -38,7 +38,9 @@ begin
     perform {schema}.check_text('name', name, 255, null);
   end if;
 
-  -- Continues the totals of the latest steps. Parallel steps may share the highest ordinal.
+  -- Continues the totals of the latest steps, which spares reading all steps. Parallel steps may
+  -- share the highest ordinal: after two steps with the ordinal 5, this one gets 7. All three
+  -- values are null for the job's first step.
   select max(s.ordinal),
       max(s.ordinal) + count(*),
       max(s.bytes_before) + sum(least(s.bytes, result_bytes_max))
@@ -59,8 +61,8 @@ begin
   end if;
 
   -- Those totals may be too low, because parallel steps can miss each other. So all steps are
-  -- counted anew for the job's first step, when the ordinal enters a new hundred, and before a step
-  -- is rejected.
+  -- counted anew when the ordinal enters a new hundred, as from 99 to 100. They are also counted
+  -- for the job's first step, and before a step is rejected.
   select count(*) + 1, coalesce(sum(least(s.bytes, result_bytes_max)), 0)
     into ordinal, bytes_before
     from {schema}.job_step s
@@ -91,6 +93,7 @@ declare
   size integer;
   totals record;
 begin
+  -- `is_short` accepts JSON of up to 1,024 bytes, which is within every limit.
   if not {schema}.is_short(output) then
     perform {schema}.check_json('output', output, null);
   end if;
@@ -236,8 +239,9 @@ begin
     end if;
   end if;
 
-  -- The text of a short result is stored only if jsonb would change it. A long one is not compared,
-  -- because its size has not been checked yet.
+  -- The last argument is `output_text`. For a short result it is null if jsonb prints the same
+  -- text. A long result is not printed for that comparison, because its size has not been checked
+  -- yet.
   perform {schema}.store_step(job_id, token, name, parsed, duration,
     case when not {schema}.is_short(parsed) then output else nullif(output, parsed::text) end);
 end

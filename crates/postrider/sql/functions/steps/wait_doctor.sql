@@ -1,4 +1,9 @@
 -- Finds waits that nothing is going to end before their deadline, for the doctor and for alerts.
+--
+-- `w` is a wait's row of `job_step`. A wait finds its events in `listed_event`, under the hashes
+-- that `wait_streams` returns. `waits.sql` explains waits and their wake-ups, and
+-- `wait_listing.sql` how events are listed. `listed.seq > 0` is always true, and is the predicate
+-- of an index.
 
 -- Returns whether the open wait `w` could end now, before its deadline.
 create or replace function {schema}.is_wait_over(w {schema}.job_step) returns boolean
@@ -9,8 +14,9 @@ begin
     return false;
   end if;
 
-  -- `judge_wait` also reports a condition as over when older events were listed or deleted. Here
-  -- only an event since its last check counts.
+  -- Any wait but a condition is now known to be over. `judge_wait` also reports a condition as over
+  -- when older events were listed or deleted. Here only an event since its last check, at the time
+  -- `since`, counts.
   return w.kind is distinct from 'condition' or exists (
     select
     from {schema}.listed_event listed
@@ -18,7 +24,8 @@ begin
 end
 $$;
 
--- Returns the suspended jobs whose wait is over, but has no wake-up. Reads up to 1,000 waits.
+-- Returns the suspended jobs whose wait is over, but has no wake-up, so that no engine will notice.
+-- Reads up to 1,000 waits.
 create or replace function {schema}.unwoken_jobs() returns setof bigint
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set enable_seqscan = off
@@ -28,7 +35,8 @@ declare
     select c.subject_hash from {schema}.next_wait_calls(1000, 'infinity') c);
   step {schema}.job_step;
 begin
-  -- The engines are so far behind that not all wake-ups were read.
+  -- With so many wake-ups, a wait's own may be among those that were not read, so nothing is
+  -- reported.
   if cardinality(woken_hashes) = 1000 then
     return;
   end if;
@@ -40,9 +48,11 @@ begin
     order by s.subject_hash
     limit 1000
   loop
+    -- Skips a wait whose deadline has come or that has a wake-up.
     continue when step.due_at <= now()
       or step.subject_hash = any(woken_hashes)
-      -- Only a suspended job needs a wake-up. It is pending until the deadline of one of its waits.
+      -- Also skips it unless its job is suspended: pending, and not due before the coming deadline
+      -- of one of its waits.
       or not exists (
         select
         from {schema}.job j
@@ -79,6 +89,7 @@ begin
     order by s.subject_hash
     limit 10000
   loop
+    -- Skips the waits for children, and those that accept events without a tenant anyway.
     continue when step.kind = 'children' or {schema}.hears_tenant(step, '');
 
     -- Looks into the streams that the wait would read if it had no tenant.
@@ -98,9 +109,10 @@ begin
 end
 $$;
 
--- Returns the open conditions that no known source of events will wake: no watch records their
--- subject, and nothing else seems to record their types. Reads the conditions of the jobs
--- `job_ids`, or if that is null, those among the first 10,000 waits.
+-- Returns the open conditions that no known source of events will wake. A *condition* is a wait
+-- whose handler checks again after each event of its types and subject. One is reported if no watch
+-- records that subject, and nothing else seems to record those types. Reads the conditions of the
+-- jobs `job_ids`, or if that is null, those among the first 10,000 waits.
 --
 -- If a watch has the right type but another subject, `template` is the subject of that watch.
 create or replace function {schema}.unwatched_conditions(job_ids bigint[])

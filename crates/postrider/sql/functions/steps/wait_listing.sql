@@ -1,5 +1,6 @@
 -- Lists the events of awaited types by their subject, so that waits can find them. An index of
--- `event` by subject would cost every writer instead.
+-- `event` by subject would cost every writer instead. Each fan-out notes its events in a queue, and
+-- engines list them from there when they call `wake_waits`. The tables are:
 --
 --   awaited_type  the types and globs whose events are listed, until `kept_until`. Past events up
 --                 to `unread_seq` are still to be listed.
@@ -31,7 +32,8 @@ begin
       on conflict (type) do update
         set kept_until = greatest(t.kept_until, excluded.kept_until),
           -- If the row has expired or is about to, fan-outs may have left out events of its type.
-          -- Its past is then listed again, as for a new row.
+          -- Its past is then listed again, as for a new row, whose `unread_seq` is by default the
+          -- largest bigint.
           unread_seq = case
             when t.kept_until < now() + interval '1 day' then excluded.unread_seq
             else t.unread_seq
@@ -52,6 +54,7 @@ begin
     insert into {schema}.wait_feed (first_at, last_at, seqs)
       select min(f.occurred_at), max(f.occurred_at), array_agg(f.seq)
       from fanned f
+      -- Without this, a statement that has inserted nothing would yield a row of nulls.
       having count(*) > 0;
   end if;
 
@@ -60,7 +63,10 @@ end
 $$;
 
 -- Returns whether an event that occurred up to `deadline` may still be unlisted. It reads the first
--- 100 owed rows and 1,000 feeds, and answers true if there are that many feeds.
+-- 100 owed rows and 1,000 feeds. With that many feeds, more may follow, so it answers true.
+--
+-- No owed row is at or below `relay_watermark`, so the scan starts there. The `having` makes one
+-- group of all feeds, so its query has a row exactly if the condition is true.
 create or replace function {schema}.has_unlisted_events(deadline timestamptz) returns boolean
   language plpgsql stable as $$
 begin
@@ -111,7 +117,8 @@ begin
     into feed_count, fed_event_count
     from {schema}.next_wait_feeds(rows_max) f;
 
-  -- Feeds are not in the order of their events, so reading only some of them proves nothing.
+  -- Feeds are not in the order of their events, so any event may be in a feed that was not read. If
+  -- the feeds are too many or too large, a `complete_below` of 0 says that nothing is known.
   if feed_count = rows_max or fed_event_count >= rows_max then
     return jsonb_build_object('complete_below', 0);
   elsif owed_rows is null and fed_event_count is null then
@@ -152,9 +159,10 @@ begin
 end
 $$;
 
--- Returns the unlisted events that a listed one may have overtaken, which are those up to the time
--- of the newest listed event. The result has the form of `read_unlisted`. It stays valid until the
--- next listing, because an event that commits later does not count as earlier than a listed one.
+-- Returns the unlisted events that a listed one may have *overtaken*, by being listed first
+-- although it is newer. Those are the events up to the time of the newest listed event. The result
+-- has the form of `read_unlisted`. It stays valid until the next listing, because an event that
+-- commits later does not count as earlier than a listed one.
 create or replace function {schema}.read_overtaken() returns jsonb language plpgsql stable as $$
 begin
   return {schema}.read_unlisted(
@@ -209,7 +217,8 @@ begin
     on conflict (subject_hash, occurred_at, seq) do update set id = excluded.id
   )
 
-  -- `unread_seq` becomes null once a scan has reached the oldest event.
+  -- A scan of fewer than 10,000 events has reached the oldest one. `having` then leaves no row, so
+  -- `unread_seq` becomes null.
   update {schema}.awaited_type a
     set unread_seq = (select min(s.seq) - 1 from scanned s having count(*) = 10000)
     where a.type = awaited.type;
@@ -285,8 +294,9 @@ begin
       delete from {schema}.wait_feed d where d.id = feed.id
     )
 
-    -- Collects every `wait_hash` that a wait for these events may have: without a selection, with
-    -- one, and with one that also hears events without a tenant.
+    -- Collects every hash that a wait for these events may have (see `wait_hash`). A wait for one
+    -- type has the event's own hash. A wait for several types or with a filter has `*` as the type,
+    -- and also as the tenant if it accepts events without one.
     select hashes
         || array_agg(a.hash)
         || array_agg({schema}.subject_hash(a.tenant, '*', a.subject))

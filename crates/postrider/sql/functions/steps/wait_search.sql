@@ -1,14 +1,22 @@
--- Finds the event that ends a wait. That is the oldest event in the wait's streams that the wait
--- hears and that has not ended another wait of its job. `wait_selection.sql` defines *stream* and
--- *hear*.
+-- Finds the event that ends a wait, for `search_wait` and `judge_wait` in `waits.sql`. That is the
+-- oldest event which fits the wait, and has not ended another wait of its job. `w` is always the
+-- wait's row of `job_step`.
 --
--- A search stores its *position* in the wait's row, as a time and a seq. The time is
--- `event_occurred_at`. The seq is `search_seq` while the wait is open, and `event_seq` once it has
--- its event. The row's `listed_up_to` is the highest id in `listed_event` that the search has seen.
--- Of the events up to that id, it has passed over all that lie before the position. The wait's next
--- search continues at that position, and so does the job's next wait for the same events.
+-- The search reads `listed_event` (see `wait_listing.sql`). A *stream* is the events there with one
+-- tenant, type and subject, and is named by their hash. A wait *hears* the tenants and types that
+-- fit it, and reads a stream for each combination (see `wait_selection.sql`).
 --
--- `unnest((select streams))` hides the array's length, or each short array would be planned anew.
+-- A subject may have many events that do not count, so a search stores its *position* in the wait's
+-- row. The wait's next search continues there, and so does the job's next wait for the same events.
+--
+--   event_occurred_at  the time of the position
+--   search_seq         its seq, while the wait is open
+--   event_seq          its seq, once the wait has its event
+--   listed_up_to       the highest id in `listed_event` that the search has seen. An event with a
+--                      higher id was not examined, even if it lies before the position.
+--
+-- `unnest((select streams))` hides the array's length from the planner, which would otherwise plan
+-- the statement anew for each short array.
 
 -- Returns those `streams` of the wait `w` that have listed events, and as `last_id` the highest id
 -- of those events in `listed_event`, or 0. Only one transaction lists at a time, so events that are
@@ -53,8 +61,9 @@ begin
       limit 1;
   end if;
 
-  -- The search starts at the beginning if there is no position, or if the earlier wait may have
-  -- passed over events that count for this one.
+  -- The search starts at the beginning if there is no position. It does so too if the earlier wait
+  -- may have passed over events that count for this one, because it had a later `since`, or other
+  -- types or another filter.
   if earlier.listed_up_to is null
     or earlier.since > coalesce(w.since, '-infinity')
     or earlier.selection is distinct from w.selection
@@ -134,7 +143,8 @@ begin
 
   select * into e from {schema}.event_at(unused_event.seq, unused_event.occurred_at);
 
-  -- The event may be gone or erased, or belong to another subject with the same hash.
+  -- Rejects an event that is erased, or that only has the same hash as the wait's events. `is not
+  -- true` also rejects an event that is gone, whose fields are all null.
   if (e.subject = w.subject
       and {schema}.hears_tenant(w, e.tenant)
       and {schema}.hears_type(w, e.type)
@@ -163,7 +173,8 @@ end
 $$;
 
 -- Returns the time of the oldest event that may count for the wait `w`: its `since`, but no earlier
--- than the retention of its type. For a selection that is the longest retention of any type.
+-- than the retention of its type. A wait with a `selection` may hear many types, so it passes the
+-- glob `**`, which gives the longest retention of any type.
 create or replace function {schema}.counts_since(w {schema}.job_step) returns timestamptz
   language sql stable as $$
   select greatest(w.since,

@@ -1,4 +1,6 @@
--- Decides which events a wait *hears*, which means that their tenant and type fit it.
+-- Decides which events a wait *hears*, which means that their tenant and type fit it. `w` is always
+-- the wait's row of `job_step`. The checks at the end run when a wait is stored, and the other
+-- functions serve the search for its event (`wait_search.sql`).
 --
 -- Most waits hear one type in their job's tenant. Any other wait has a `selection`, an object with:
 --
@@ -6,8 +8,9 @@
 --   filter          optional: a JSON path that the event must match
 --   without_tenant  optional: the wait also hears events that have no tenant
 --
--- Events are listed by a hash of their tenant, type and subject. Here, the events with one such
--- hash are called a *stream*. A wait reads one stream for each tenant and type that it hears.
+-- `listed_event` has the awaited events by a hash of their tenant, type and subject. Here, the
+-- events with one such hash are called a *stream*. A wait reads one stream for each tenant and type
+-- that it hears: with two types and `without_tenant`, a tenant's wait reads four.
 
 -- Returns the hash of the stream with this tenant, type and subject.
 create or replace function {schema}.subject_hash(tenant text, type text, subject text)
@@ -102,12 +105,14 @@ begin
 
   -- The setting allows undeclared types, but not those that name a missing source. If there is no
   -- source at all, `incoming` may be the application's own prefix, and is allowed too.
+  -- `check_undeclared` then still rejects a reserved or malformed type.
   elsif (select s.undeclared_types from {schema}.setting s)
     and (source_name is null or not {has_incoming_sources})
   then
     perform {schema}.check_undeclared(wanted, null) where pattern is null;
 
-  -- The other branches only choose the error.
+  -- The other branches only choose the error. The first is for a type that names one source. It is
+  -- not taken if `source_name` is null or a wildcard.
   elsif source_name not like '*%' then
     perform {schema}.refuse('PR001', 'type',
       format('type: %s names the source %s, which does not exist', wanted, source_name),

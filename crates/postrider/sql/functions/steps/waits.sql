@@ -5,19 +5,25 @@
 -- deadline, and makes their jobs due. It checks only the waits that have a *wake-up*, which is a
 -- row of `wait_call`.
 --
--- Waits find only the events that a round has *listed*, as `wait_listing.sql` explains.
+-- Waits find only the events that a round has *listed*, as `wait_listing.sql` explains. `steps.sql`
+-- explains the kinds of waits, and the parameters `w`, `token` and `shift`.
 --
--- No wait misses its event. A fan-out only notes its events in `wait_feed`, and a new wait only
--- inserts a wake-up. Their transactions may not see each other. But only one round runs at a time.
--- A round that lists the event after the wait's wake-up was handled sees the wait, and a round that
--- handles the wake-up after the listing sees the event. A wake-up is kept until its job is pending,
--- so the job's snooze cannot overwrite the earlier due time.
+-- No wait misses its event, although the transactions that store the wait and that fan out the
+-- event may not see each other. Each of them only leaves work for a round: a wake-up, or a row of
+-- `wait_feed`. And only one round runs at a time, so there are two cases:
 --
--- No condition misses a change. Its wait commits before the handler checks the condition, so a
--- change that the check did not see commits later. The round that lists the change's event
--- therefore sees the wait, and lists the event above the wait's `listed_up_to`. The wait's commit
--- must reach the disk: a handler can outlive a crash of the server, and would then snooze its job
--- without an open wait.
+-- - The event is listed first. The round that handles the wait's wake-up then finds the event.
+-- - The wake-up is handled first. The round that lists the event then sees the wait, and wakes it.
+--
+-- A round does not wake a running job, whose snooze would overwrite the new due time. It repeats
+-- the wake-up until the job is pending.
+--
+-- No condition misses a change. A *condition* is a wait whose handler checks the application's data
+-- again after each event. Its wait commits before that check, so a change that the check did not
+-- see commits later. The round that lists the change's event therefore sees the wait, and gives the
+-- event a higher id than the wait's `listed_up_to`, which is the last that the check covers. The
+-- wait's commit must reach the disk: a handler can outlive a crash of the server, and would then
+-- snooze its job without an open wait.
 --
 -- The functions between an event and its handler force generic plans. Each connection would
 -- otherwise plan their statements six times, and again after each ANALYZE, and planning takes twice
@@ -54,6 +60,7 @@ begin
   listed := {schema}.listed_streams(w);
 
   -- A condition must be checked again if its listed events have changed since the last check.
+  -- Otherwise its deadline decides, as above.
   if w.kind = 'condition' then
     verdict := case when listed.last_id = w.listed_up_to then verdict else 'over' end;
     return;
@@ -76,6 +83,8 @@ begin
   end if;
   w.listed_up_to := listed.last_id;
 
+  -- The search has given up, or has found an event, or has found none. In the last case, `verdict`
+  -- still says whether the deadline has passed.
   if passed = passed_max then
     verdict := 'searching';
   elsif event.seq is not null then
@@ -194,6 +203,7 @@ begin
     return stored;
   end if;
 
+  -- `stored` is all nulls if the step had no row.
   if stored.name is null then
     insert into {schema}.job_step as s (
         job_id, name, tenant, started_at, due_at, check_at,
@@ -339,7 +349,8 @@ begin
     where j.id = w.job_id and j.state = 'pending' and judged.verdict = 'over'
     for no key update skip locked;
 
-  -- The wait is undecided, or its job is running or locked.
+  -- The job cannot be woken now, and the wait gets another wake-up, in three cases. The wait is
+  -- undecided, or its job is running or locked.
   if not found
     -- Another wait of the job has got the event meanwhile.
     or {schema}.has_had_event(w.job_id, (judged.event).seq)
@@ -404,7 +415,8 @@ declare
 begin
   woken := 0;
 
-  -- Whether the past events of an awaited type are still to be listed.
+  -- Whether the past events of an awaited type are still to be listed. It is null if `awaited_type`
+  -- is empty.
   select bool_or(t.unread_seq is not null) into has_unread from {schema}.awaited_type t;
   if has_unread is null then
     -- No type is awaited. A wait for children needs none, so there may still be wake-ups.
@@ -439,7 +451,8 @@ begin
       order by s.job_id
       limit 1501
     loop
-      -- Once the budget is spent, the remaining jobs get a wake-up of their own.
+      -- Once the budget is spent, the remaining jobs get a wake-up of their own. The first job of
+      -- this wake-up is always handled, because `previous_job_id` is null for it.
       if budget <= 0 and step.job_id > previous_job_id then
         insert into {schema}.wait_call (subject_hash, first_job_id, last_job_id)
           values (wake_up.subject_hash, step.job_id, wake_up.last_job_id);
