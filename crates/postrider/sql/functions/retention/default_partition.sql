@@ -1,6 +1,7 @@
--- Empties the default partition of `event` after days without maintenance, when it may have
--- millions of events. `make_partitions` calls `empty_net` for that. In the names of these
--- functions, *net* means the default partition.
+-- Empties the default partition of `event`, which gets the events of each day that has no
+-- partition. After days without maintenance, it may have millions. `make_partitions` then calls
+-- `empty_net`, at the end of this file. In the names of these functions, *net* means the default
+-- partition.
 --
 -- Moving so many events would block writers for too long. They are therefore copied into a table
 -- for each day, while writers continue. Such a table is *apart* until it is attached. At the end,
@@ -49,7 +50,9 @@ begin
     where d.events > 5000 and d.day >= (now() - ({schema}.retention_range()).longest)::date
   )
 
-  -- Sums up the days that stay. If they are too large, there is no row, and `days` is null.
+  -- The result is the chosen days, and the rest of the query only tests the days that stay.
+  -- `having` sums those up as one group. If they are too large, there is no row, and `days` is
+  -- null.
   select array(table chosen) into days
   from per_day d
   where d.day not in (table chosen)
@@ -75,6 +78,7 @@ begin
       where e.seq > after and e.seq <= up_to)
   loop
     execute format(
+      -- %2$I is the day's table. $1 and $2 bound the seqs, and $3 and $4 bound the day.
       'insert into %1$s.%2$I
        select * from %1$s.event_default e
        where e.seq > $1 and e.seq <= $2 and e.occurred_at >= $3 and e.occurred_at < $4',
@@ -95,7 +99,7 @@ declare
 begin
   lock table only {schema}.event, {schema}.event_default in access exclusive mode;
 
-  -- Copies all events that have arrived meanwhile.
+  -- Copies all events that have arrived meanwhile, up to the largest bigint.
   perform {schema}.copy_net(copied_to, 9223372036854775807);
 
   staying_rows := array(
@@ -121,9 +125,9 @@ create or replace function {schema}.await_open_transactions() returns boolean
 declare
   open_ids xid[];
 begin
-  -- Every writing transaction locks its own id. A snapshot would miss the writers that are newer
-  -- than the last transaction that has ended. A prepared transaction has no session, and is
-  -- awaited in any database.
+  -- Every writing transaction locks its own id, so `pg_locks` shows them all. A snapshot's list of
+  -- open transactions would miss those that are newer than the last one that has ended. A prepared
+  -- transaction has no session, and so no `datname`. It is awaited in any database.
   open_ids := array(
     select l.transactionid
     from pg_locks l
@@ -174,7 +178,8 @@ begin
     return false;
   end if;
 
-  -- An event gets its seq after its transaction id, so all writers up to this seq have begun.
+  -- A writer gets its transaction id before it draws a seq. So every writer of an event up to
+  -- `final_seq` has ended, or is among the transactions that are awaited here.
   select s.last_value into final_seq from {schema}.event_seq s;
   if not {schema}.await_open_transactions() then
     return false;
@@ -191,7 +196,8 @@ begin
     return false;
   end if;
 
-  -- Continues after the highest seq that earlier calls have copied.
+  -- Continues after the highest seq that earlier calls have copied to any of the tables. $1 is the
+  -- highest so far.
   for apart in select * from {schema}.days_apart() loop
     execute format('select greatest($1, max(seq)) from %s.%I', {schema_literal}, apart.name)
       into copied_to using copied_to;
@@ -229,6 +235,8 @@ begin
     return true;
   end if;
 
+  -- The chosen days have no further event up to `final_seq`. `swap_net` itself searches the events
+  -- above `copied_to`, so those are taken out of `staying`.
   copied_to := greatest(copied_to, final_seq);
   staying := array(select s from unnest(staying) s where s <= copied_to);
 

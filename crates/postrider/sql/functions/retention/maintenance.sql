@@ -1,5 +1,7 @@
--- Creates the daily partitions: in advance, and for days whose rows have landed in the default
--- partition. `default_partition.sql` takes over when a day has too many events there.
+-- Creates the daily partitions of the events, the fan-out records, the inbox and the history.
+-- Engines call `make_partitions`, at the end of this file, to create them in advance. Rows of a day
+-- without a partition land in the table's default partition, and are moved when the day gets one.
+-- `default_partition.sql` takes over when a day has too many events there.
 --
 -- The entry points are SECURITY DEFINER, so that the engine's role needs neither ownership nor
 -- CREATE. Writers are delayed by at most a lock wait of 50 ms and the move of a few thousand rows.
@@ -10,6 +12,7 @@ create or replace function {schema}.make_day(parent text, column_name text, name
   returns void language plpgsql as $$
 begin
   execute format(
+    -- %2$I is the new table, %3$I its parent, and %4$I the column. %5$L and %6$L bound the day.
     'create table %1$s.%2$I (
        like %1$s.%3$I including defaults including constraints including indexes including storage,
        constraint holds_one_day check (%4$I is not null and %4$I >= %5$L and %4$I < %6$L))',
@@ -48,6 +51,7 @@ create or replace function {schema}.make_partition(parent text, column_name text
 declare
   child text := format('%s_%s', parent, to_char(day, 'YYYYMMDD'));
   default_partition text := format('%s.%I', {schema_literal}, parent || '_default');
+  -- The SQL condition for the rows of this day.
   is_of_day text :=
     format('%I >= %L and %1$I < %3$L', column_name, day::timestamptz, (day + 1)::timestamptz);
   rows_found bigint;
@@ -74,8 +78,9 @@ begin
   end if;
   execute format('lock table %s in access exclusive mode', default_partition);
 
-  -- Moves the day's rows, and each batch among them as a whole. It deletes through the parent,
-  -- because that does not fire the trigger `protect_retained`.
+  -- Moves the day's rows from the parent %2$I to the new table %4$I. It deletes through the parent,
+  -- because that does not fire the default partition's trigger `protect_retained`. A row of the
+  -- history may stand for a batch of jobs, which `keep_batches_whole` keeps from being split.
   perform {schema}.keep_batches_whole(true);
   execute format(
     'with moved as (delete from %1$s.%2$I where %3$s returning *)
@@ -84,8 +89,8 @@ begin
   get diagnostics rows_moved = row_count;
   perform {schema}.keep_batches_whole(false);
 
-  -- Rows arrived after the count, and have moved without the lock that blocks readers. The error
-  -- undoes that.
+  -- The count found no row, so the parent was not locked against readers. Rows have arrived since
+  -- and were moved, which a reader could miss. The error undoes that move.
   if rows_moved > 0 and rows_found = 0 then
     raise lock_not_available using message = 'new rows arrived in the default partition; retry';
   end if;
@@ -121,9 +126,9 @@ declare
       end
       limit 5001) unexpired);
 
-  -- A past day that gets a partition too; one for each call. Events that only a retention rule
-  -- keeps must leave the default partition, where the trigger `protect_retained` would fail any
-  -- deletion that includes them.
+  -- A past day that gets a partition too, or null. Each call takes one day with events that only a
+  -- retention rule keeps. They must leave the default partition, where the trigger
+  -- `protect_retained` would fail any deletion that includes them.
   retained_day date := (
     select e.occurred_at::date
     from {schema}.event_default e
@@ -134,9 +139,10 @@ declare
 
   wanted record;
 begin
-  -- `empty_net` can begin only if few events would stay behind, in which case `net_days` returns
-  -- days. Until then, `is_default_full` is reset, and each call gives the largest unexpired day
-  -- that `make_partition` accepts its partition, as `retained_day`.
+  -- A full default partition is emptied by `empty_net`, which has begun if `days_apart` lists any
+  -- tables. It can begin only if few events would stay behind, in which case `net_days` returns
+  -- days. Until then, the default partition is made smaller by one day in each call: it counts as
+  -- not full, and `retained_day` becomes the largest unexpired day that `make_partition` accepts.
   if is_default_full and not exists (select from {schema}.days_apart()) then
     is_default_full := coalesce({schema}.net_days() <> '{}', false);
 
@@ -151,7 +157,8 @@ begin
     end if;
   end if;
 
-  -- Waits up to two seconds for a concurrent call, before taking any table lock.
+  -- Waits up to two seconds for a concurrent call, before taking any table lock. After that it goes
+  -- on without the advisory lock, since the loop below tolerates conflicts.
   for attempt in 1..20 loop
     exit when pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' partitions', 11));
     perform pg_sleep(0.1);

@@ -8,9 +8,13 @@
 -- - A day's *copy* is the tables `event_YYYYMMDD_kept` and `fanout_YYYYMMDD_kept`. The pinned and
 --   the retained events are gathered there, without blocking anybody, before the day is dropped.
 -- - A *late* event is one that became pinned too late to be in the copy.
+-- - A *fan-out record* is the row of `fanout` that an event gets when it is fanned out.
+-- - The *routing lock* is the advisory lock that all fan-outs and replays share. While retention
+--   holds it exclusively, they create no job.
 --
--- The entry points, `expire_event_day` and `drop_history_day`, are SECURITY DEFINER. They use no
--- temporary tables, which their owner may not be allowed to create.
+-- An engine's maintenance calls `expire_event_day` and `drop_history_day`, at the end of this file.
+-- They are SECURITY DEFINER, and use no temporary tables, which their owner may not be allowed to
+-- create.
 
 -- Lists the pinned events of a period.
 create or replace function {schema}.pinned_events(lower_bound timestamptz, upper_bound timestamptz)
@@ -60,6 +64,7 @@ begin
     end if;
 
     execute format(
+      -- %2$I is the copy, and %3$s the day's partition. $1 and $2 bound the day.
       'insert into %1$s.%2$I
        select e.*
        from %3$s e
@@ -80,9 +85,10 @@ begin
 end
 $$;
 
--- Lists up to 100,001 events of a day's copy whose fan-out record is not in the copy. It leaves out
--- the events of the `retained` types, because `start_copy` has listed those in
--- `day_inventory.owed`.
+-- Lists up to 100,001 events of a day's copy whose fan-out record is not in the copy. They may be
+-- fanned out before the day is dropped, and their new records must then be copied too. It leaves
+-- out the events of the `retained` types, which are $1 below, because `start_copy` has listed those
+-- in `day_inventory.owed`. Returns null if the day has no partition of `fanout`.
 create or replace function {schema}.copied_without_fanout(day date, retained text[])
   returns bigint[] language plpgsql as $$
 declare
@@ -133,8 +139,9 @@ begin
     end if;
   end if;
 
-  -- Adds the rows of the late events. Fan-out records are copied after the events, so the copy may
-  -- already have a late event's fan-out record, which then conflicts.
+  -- Adds the rows of the late events, whose seqs are $1, from the old partition %3$I. Fan-out
+  -- records are copied after the events, so the copy may already have a late event's fan-out
+  -- record, which then conflicts.
   execute format(
     'insert into %1$s.%2$I select * from %1$s.%3$I e where e.seq = any($1) on conflict do nothing',
     {schema_literal}, parent, name || '_over')
@@ -148,8 +155,8 @@ $$;
 -- to the caller's next statement, and those that are created later get greater ids. Returns null if
 -- the routing lock is busy.
 --
--- Such jobs get their ids under the routing lock in share mode. So it is enough to read the
--- sequence under the exclusive lock.
+-- A transaction that creates such jobs shares the routing lock from before it draws their ids until
+-- it ends. So while this function has the exclusive lock, none of those ids is uncommitted.
 create or replace function {schema}.last_visible_job_id() returns bigint language plpgsql as $$
 declare
   last_job_id bigint;
@@ -181,6 +188,7 @@ begin
   end if;
 
   execute format(
+    -- $1 and $2 bound the day.
     'select coalesce(sum(coalesce(pg_column_size(e.body), pg_column_size(e.data))), 0) > 1e6
      from %s e
      join %s.pinned_events($1, $2) p on p.seq = e.seq',
@@ -249,7 +257,8 @@ begin
     return;
   end if;
 
-  -- Step 1: copy the retained events. Finding their types may first take an inventory of the day.
+  -- Step 1: copy the retained events. `retained` is null while their types are unknown. The day
+  -- then needs an *inventory* first, which counts its events by type (see `retention_rules.sql`).
   retained := {schema}.retained_types(day, at);
   outcome := case
     -- The day has only fan-out records, of events that are retained in the default partition.
@@ -278,7 +287,8 @@ begin
     return;
   end if;
 
-  -- Only a job with a row of its own pins its event, so the day's batches are split first.
+  -- `pinned_events` sees only the jobs that have a row of their own. So the batches with events of
+  -- this day are split first, which may take several calls.
   if {schema}.split_period(lower_bound, upper_bound, after => 0) then
     return query select 'more', 0::bigint;
     return;
@@ -314,9 +324,9 @@ begin
   if to_regclass(copy) is not null then
     where_not_copied := format('where not exists (select from %s c where c.seq = p.seq)', copy);
 
-    -- The copy becomes the day's partition if step 2 said so or a type is retained, which is $1. It
-    -- does so too if it has over 2,000 events, since earlier calls may have copied events that are
-    -- no longer pinned.
+    -- Decides whether the copy becomes the day's partition. $1 is true if step 2 said so, or if a
+    -- type is retained. Over 2,000 events in the copy are a reason too, since earlier calls may
+    -- have copied events that are no longer pinned.
     execute format('select $1 or count(*) > 2000 from (select from %s limit 2001) c', copy)
       into needs_partition using needs_partition or retained <> '{}';
 
@@ -341,6 +351,7 @@ begin
         using message = 'the rules or the day changed during the copy; retry';
     end if;
 
+    -- Splits the batches that were created since step 2.
     if {schema}.split_period(lower_bound, upper_bound, last_job_id) then
       return query select 'more', pinned_count;
       return;
@@ -448,6 +459,8 @@ begin
       and h.finished_at < (day + 1)::timestamptz;
   end if;
 
+  -- Deletes from the default partition, up to the end of the day, which is $1. A row may stand for
+  -- a batch of jobs, which `keep_batches_whole` keeps from being split.
   perform {schema}.keep_batches_whole(true);
   execute format(
     'delete from %1$s.%2$I n

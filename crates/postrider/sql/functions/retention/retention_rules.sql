@@ -1,7 +1,10 @@
--- Retention by type. When only some of a day's types have expired, the events of the others are
--- copied, and the copy replaces the day's partitions. Recording pays nothing for this, and the
--- space is freed at once. `retention.sql` defines the terms, and its function `expire_event_day`
--- calls the functions here.
+-- Retention by type. A day's partition has events of all types, but rules may keep some types
+-- longer than others. The types that have not expired yet are *retained*. Their events are gathered
+-- in the day's *copy*, the tables `event_YYYYMMDD_kept` and `fanout_YYYYMMDD_kept`, which then
+-- replace the day's partitions. Recording pays nothing for this, and the space is freed at once.
+--
+-- `expire_event_day` in `retention.sql` calls the functions here. It also keeps the *pinned*
+-- events, which have expired but are still needed, for example by an unfinished job.
 --
 -- A day's *inventory* is its row in `day_inventory`: the number of its events of each type, and the
 -- progress of its copy. Each call commits that progress with the rows that it has copied, so any
@@ -148,6 +151,8 @@ create or replace function {schema}.copy_fanouts(day date, seqs bigint[]) return
 begin
   if cardinality(seqs) > 0 and {schema}.partition_of('fanout', day) is not null then
     execute format(
+      -- %2$s is the day as YYYYMMDD, and $1 is `seqs`. The first join only tests that the copy has
+      -- the event.
       'insert into %1$s.fanout_%2$s_kept
        select f.*
        from unnest($1) s(seq)
@@ -188,6 +193,7 @@ begin
   end if;
 
   execute format(
+    -- The last of the next 20,000 events. $1 is the seq up to which the copy is complete.
     'select max(seq) from (select seq from %s where seq > $1 order by seq limit 20000) e',
     events)
     into up_to using progress.copied_to;
@@ -196,6 +202,7 @@ begin
   end if;
 
   execute format(
+    -- %1$s is the day's partition. $1 and $2 bound the seqs, and $3 has the retained types.
     'with copied as (
        insert into %1$s_kept
        select * from %1$s where seq > $1 and seq <= $2 and type = any($3)
