@@ -1,8 +1,8 @@
 -- Checks the cron expression and the time zone of a schedule, so that a wrong one fails in the
 -- application's transaction. Only engines compute ticks, and they must accept whatever passes here.
 
--- Returns the numbers that one field matches, or null if it is invalid. `names` stand for the
--- numbers from `lowest` on.
+-- Returns the numbers that one field matches, or null if it is invalid. For `1-10/3` those are 1,
+-- 4, 7 and 10. `names` stand for the numbers from `lowest` on, as JAN does for 1.
 create or replace function {schema}.cron_numbers(
   field text, lowest integer, highest integer, names text[] default '{}')
   returns integer[] language plpgsql immutable as $$
@@ -35,6 +35,7 @@ begin
         coalesce(parts[2], case when parts[3] is null then parts[1] end, highest::text)])
         with ordinality b(word, place)
       order by b.place);
+    -- An unknown name leaves a null in `bounds`, which `is not true` rejects too.
     if (lowest <= bounds[1] and bounds[1] <= bounds[2] and bounds[2] <= highest) is not true then
       return null;
     end if;
@@ -125,8 +126,11 @@ end
 $$;
 
 -- Returns the instant at which the clocks of a zone first show the time `local`, or jump over it.
--- Engines place the ticks of periodic jobs and schedules in the same way. `at time zone` differs:
--- of an hour that occurs twice, it takes the later one.
+-- If they jump from 02:00 to 03:00, then 02:30 means the instant of that jump. If 02:30 occurs
+-- twice, it means the first time, whereas `at time zone` takes the second.
+--
+-- The triggers of timers call this function. Engines place the ticks of periodic jobs and schedules
+-- in the same way.
 create or replace function {schema}.instant_of(local timestamp, zone_name text) returns timestamptz
   language plpgsql stable as $$
 declare
@@ -137,6 +141,8 @@ declare
   earlier timestamptz := ((local - interval '24 hours') at time zone zone) + interval '24 hours';
   skipped interval;
 begin
+  -- A candidate is right if the clocks show `local` at that instant. `earlier` is tried first, so
+  -- that it wins if both are right.
   if local is null or earlier at time zone zone = local then
     return earlier;
   elsif usual at time zone zone = local then

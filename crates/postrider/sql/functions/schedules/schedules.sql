@@ -1,5 +1,9 @@
 -- The schedules that an application sets while it runs, each for a tenant, a job kind and a key.
 --
+-- Only engines evaluate cron expressions. An engine reads the schedules that are due, and makes a
+-- *plan* for each: the ticks that get a job now, and the next tick. It passes the plans to
+-- `fire_schedules`.
+--
 -- A row of `schedule` has:
 --
 --   kind          a name that its kind has or had
@@ -80,8 +84,9 @@ begin
     perform {schema}.refuse('PR002', 'catch_up', 'catch_up: must be skip, once or all');
   end if;
 
-  -- Locks the schedule, or else creates it. If another transaction has just created it, the next
-  -- round locks it. A schedule is stored under its kind's oldest name, which a rename keeps.
+  -- Locks the schedule, or else creates it, in which case `stored` stays all nulls. If another
+  -- transaction has just created it, the loop's next turn locks it. A schedule is stored under its
+  -- kind's oldest name, which a rename does not change.
   loop
     stored := {schema}.lock_schedule(kind, key, tenant);
     exit when stored.id is not null;
@@ -101,7 +106,8 @@ begin
     return 'created';
   end if;
 
-  -- The next tick stays as it is, if there is one and the expression and the zone are the same.
+  -- The next tick stays as it is if the expression and the zone are the same. A schedule without a
+  -- `due_at` has no next tick, and is planned anew.
   keeps_times := stored.due_at is not null
     and (stored.cron, stored.time_zone) is not distinct from (cron, time_zone);
   if keeps_times and (stored.arguments, stored.catch_up) = (arguments, catch_up) then
@@ -116,6 +122,7 @@ begin
       next_tick_at = case when keeps_times then c.next_tick_at end,
       problem = null, revision = c.revision + 1
     where c.id = stored.id;
+  -- A row without a `cron` stood for a deleted schedule.
   return case when stored.cron is null then 'created' else 'changed' end;
 end
 $$;
@@ -268,7 +275,8 @@ begin
 end
 $$;
 
--- In the target of a move: imports a schedule, unless the application has set or deleted it here.
+-- Imports a schedule into the database to which its tenant is moving, unless the application has
+-- already set or deleted it here. `copy` is its row in the other database, as JSON.
 create or replace function {schema}.tenant_import_schedule(copy jsonb) returns void
   language plpgsql as $$
 declare
