@@ -1,13 +1,17 @@
 -- What replays to a subscription and redeliveries to an endpoint share: which past events can be
 -- sent again, and which lanes are stuck.
 
--- Returns the events that a recipient with these `types`, `of_tenant` and `filter` can get again,
--- among those with `after` < seq <= `up_to` and `since` <= time < `until`. A null tenant or filter
--- means any. The filter removes no row: `verdict` is null if the event passes, 'no' if it does not,
--- and otherwise the filter's error.
+-- Returns the past events that can be sent again to a subscription or an endpoint with these
+-- `types`, this tenant and this `filter`. It reads those with `after` < seq <= `up_to` and `since`
+-- <= time < `until`. A null `of_tenant` or `filter` accepts any event.
 --
--- It leaves out an event that awaits its fan-out, which will be delivered live, and one that was
--- skipped or erased. The planner inlines this function, so the caller's settings and limit apply.
+-- The filter removes no row, so that the caller can handle its errors. `verdict` is null if the
+-- event passes, 'no' if it does not, and otherwise the filter's error.
+--
+-- An event that awaits its fan-out is left out, because that fan-out will deliver it. So is one
+-- that was skipped or erased. The bounds are given for both tables, so that each reads only that
+-- range of its index and its partitions. The planner inlines this function, so the caller's
+-- settings and limit apply.
 create or replace function {schema}.past_events(
   after bigint, up_to bigint, since timestamptz, until timestamptz, types text[], of_tenant text,
   filter jsonpath)
@@ -29,8 +33,9 @@ create or replace function {schema}.past_events(
     and e.headers -> 'postrider-erased' is null
 $$;
 
--- Returns whether a lane is *stuck*: it is held, or its first job is not due because it has failed
--- or is suspended.
+-- Returns whether a lane is *stuck* at the time `at`: it is held, or it is ordered and its first
+-- job is not due, because that job has failed or is in a sleep or wait. A replay does not let the
+-- jobs of such a lane fill its backlog.
 create or replace function {schema}.is_stuck(lane_id bigint, at timestamptz) returns boolean
   language plpgsql stable set enable_seqscan = off set jit = off as $$
 begin

@@ -1,10 +1,12 @@
--- Replays. A replay goes through three phases. It is *counting* its events, then *sending* them by
--- creating their jobs in `seq` order, then *finishing* while it waits for those jobs. A *backfill*
--- is the replay that gives a new subscription the past events.
+-- Replays, which send past events to a subscription again. A replay goes through three phases. It
+-- is *counting* its events, then *sending* them by creating their jobs in `seq` order, then
+-- *finishing* while it waits for those jobs. A *backfill* is the replay that gives a new
+-- subscription the past events.
 --
--- Each chunk commits together with the replay's position, so any process can run the next chunk,
--- and a crash neither skips nor repeats an event. `advance_replay`, at the end of this file, runs
--- one chunk. The other functions get the replay as `r`, and those that change it return it without
+-- Engines call `advance_replay`, at the end of this file, in a loop. Each call counts or sends one
+-- *chunk*, which is the events in the next range of seqs. A chunk commits together with the
+-- replay's position, so any process can run the next one, and a crash neither skips nor repeats an
+-- event. The other functions get the replay as `r`, and those that change it return it without
 -- storing it.
 --
 -- A row of `replay` has:
@@ -16,8 +18,8 @@
 
 -- Returns an array with an object for each day of a replay's period: when the day `starts` and
 -- `ends`, and its `first` and `last` seq. A chunk can thus name its days, and lock only their
--- partitions. A day ends where the next partition starts, so the days cover the default partition
--- too.
+-- partitions. A day ends where the next partition starts, and one more begins at -infinity, so the
+-- days cover the events in the default partition too.
 --
 -- The result stays valid, because a replay's events are fixed at its start.
 create or replace function {schema}.replay_days(r {schema}.replay) returns jsonb
@@ -30,7 +32,8 @@ declare
   last_seq bigint;
   days jsonb[] := '{}';
 begin
-  -- Keeps partitions from being replaced meanwhile.
+  -- Reads nothing, but locks the parent table, which keeps partitions from being replaced
+  -- meanwhile.
   perform from only {schema}.event;
 
   -- The name of each daily partition ends in its date.
@@ -67,8 +70,8 @@ begin
 end
 $$;
 
--- Returns the sequence number at which the next chunk ends. A chunk begins at the next event,
--- however long the gap before it, and enters at most seven new days.
+-- Returns the seq at which the next chunk ends. A chunk spans `size` seqs from the next event on,
+-- however long the gap before that event. It enters at most seven new days, since each costs locks.
 create or replace function {schema}.replay_batch_end(r {schema}.replay) returns bigint
   language plpgsql stable
   set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
@@ -81,6 +84,7 @@ declare
   next_seq bigint;
 begin
   -- Finds the next event's seq. The seqs of days may overlap, so several days may have to be read.
+  -- The loop ends once no further day can have a lower seq. `next_seq` is null until one is found.
   for day in
     select *
     from jsonb_to_recordset(r.days)
@@ -126,7 +130,8 @@ declare
     where t.subscription_id = r.subscription_id
       and (r.type_pattern is null or t.type ~ r.type_pattern));
 begin
-  -- The period of the days that this chunk touches.
+  -- The period of the days that this chunk touches. If there is no such day, `having` leaves no
+  -- row.
   select greatest(r.since, min(d.starts)), least(r.until, max(d.ends)) into lower_bound, upper_bound
   from jsonb_to_recordset(r.days) d(starts timestamptz, ends timestamptz, first bigint, last bigint)
   where d.last > r.after_seq and d.first <= batch_end
@@ -146,7 +151,9 @@ begin
         and (r.tenant is null or e.tenant = r.tenant)
         -- The replay covers the events that were fanned out before it started.
         and e.routing_version < r.routing_version
-        -- An event is missed if neither its fan-out nor a replay has given the subscription a job.
+        -- With `missed_only`, leaves out an event for which the subscription has already got a job,
+        -- either from its fan-out or from a replay. The subquery is null if no replay has made one
+        -- that still counts.
         and (not r.missed_only
           or s.id <> all(e.subscription_ids) and (
             select true from {schema}.replay_job j
@@ -314,7 +321,9 @@ begin
   end if;
 
   -- `r.backlog` falls only when the jobs are counted anew. A backlog of over 1,000 is counted only
-  -- when the result matters: at the end, or near the limit.
+  -- when the result matters: at the end, or near the limit. Without stuck jobs, *near* means that a
+  -- full chunk would exceed the limit. With stuck jobs, it means that the others use more than 90%
+  -- of the limit.
   if r.backlog > 0 and (
     r.backlog <= 1000
     or r.phase = 'finishing'
@@ -346,8 +355,10 @@ begin
   end if;
 
   -- All jobs exist, but an ordered backfill must also wait for the fan-out of earlier events.
-  -- Before the subscription existed, relays could fan out a key's events in any order. An event
-  -- that was overtaken is delivered live, and must have its job before any job starts.
+  -- Before the subscription existed, relays could fan out a key's events in any order. So an event
+  -- may still be owed although a later one is part of the backfill. That event gets its job from
+  -- its fan-out, and must have it before any job starts. The same goes for a failed fan-out that
+  -- has a time for its retry.
   if r.is_backfill and s.lane_on_failure is not null and (
     (select min(o.seq) from {schema}.owed o) < r.last_seq
     or exists (
@@ -364,8 +375,10 @@ $$;
 -- Advances the replay that has been due longest by one chunk. Returns the microseconds until the
 -- next call is useful, or null if no replay is running, and whether workers have new jobs.
 --
--- A failed chunk is noted on its replay and retried later, so that it delays no other replay. With
--- `yields`, a replay rests after each chunk for three times as long as that took.
+-- A failed chunk is noted on its replay and retried later, so that it delays no other replay. The
+-- engine sets `yields` while live events are being fanned out. A replay then rests after each chunk
+-- for three times as long as the chunk took. `shift_us` is the offset by which tests move the
+-- clock.
 create or replace function {schema}.advance_replay(
   shift_us bigint, yields boolean, out wait_us bigint, out has_jobs boolean)
   language plpgsql set lock_timeout = '50ms' as $$
@@ -380,6 +393,7 @@ begin
   where o.finished_at is null and o.paused_at is null and o.due_at <= at
   order by o.due_at limit 1 for no key update skip locked;
 
+  -- No replay is due, or the due ones are locked. The caller waits for the next, at least 20 ms.
   if stored.id is null then
     select greatest(0.02, extract(epoch from o.due_at - at)) * 1000000 into wait_us
     from {schema}.replay o
@@ -388,7 +402,8 @@ begin
   end if;
 
   -- The advisory lock lets only one chunk run at a time, which limits the load of all replays
-  -- together. The routing lock keeps retention from deleting an event while its job is created.
+  -- together. Sharing the routing lock, which retention takes exclusively, keeps retention from
+  -- deleting an event while its job is created. If either lock is busy, the caller waits 20 ms.
   if not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' replay', 11))
     or not {schema}.share_routing((select version from {schema}.routing))
   then
