@@ -1,4 +1,7 @@
--- Remembers what each app declares, and notices what it no longer declares.
+-- Remembers what each app declares, and notices what it no longer declares. Without this, a
+-- periodic job that was removed from the code would go on enqueueing jobs. A starting process calls
+-- `declare_app`, and `register_app` for its session. Engines call `pause_dropped` during
+-- maintenance.
 --
 -- Terms:
 -- - An *object* is a subscription, a job kind, a periodic job, a watch or a timer.
@@ -18,8 +21,9 @@
 -- The functions that write lock all of `app_declaration`, because they change many rows in no
 -- particular order.
 
--- Lists all objects. `object` is made from the id, so it outlasts a rename. `label` is how an app
--- names the object when it starts. `sort` and `name` are what people see.
+-- Lists all objects. `object`, such as 'subscription 7', is made from the id, so it outlasts a
+-- rename. `label`, such as 'subscription mail', is how an app names the object when it starts.
+-- `sort`, such as 'job kind', and `name` are what people see.
 create or replace function {schema}.declarable_objects()
   returns table (object text, label text, sort text, name text, id integer)
   language sql stable as $$
@@ -98,8 +102,9 @@ create or replace function {schema}.dropped_declarations()
     select 'periodic ' || p.id from {schema}.periodic p join handled h on h.name = p.kind
   ),
 
-  -- The objects of plan files, which no app can drop. An endpoint yields '', because a null would
-  -- make the `not in` below null for every other object.
+  -- The objects that plan files declare, which no app can drop. `applied` also lists endpoints,
+  -- which have none of these ids. They yield '', because a null would keep the `not in` below from
+  -- ever being true.
   planned as materialized (
     select coalesce(
       'subscription ' || a.subscription_id, 'periodic ' || a.periodic_id, 'watch ' || a.watch_id,
@@ -127,8 +132,8 @@ create or replace function {schema}.dropped_declarations()
 $$;
 
 -- Returns the dropped objects whose drop should be undone: the app version that dropped them has
--- stopped again, and all running ones declare them. That happens when an old worker restarts during
--- a deployment.
+-- stopped again, and all running ones declare them. For example, an old worker restarts during a
+-- deployment, which drops the objects that only the new code has, and is then replaced.
 create or replace function {schema}.objects_to_restore() returns text[] language sql stable as $$
   with app_versions as materialized (
     select a.app_id, a.objects,
@@ -237,8 +242,9 @@ $$;
 -- Lists the subscriptions, kinds and timers that an app would drop if it started with these
 -- objects. It leaves out those that a process of another app, or one without an app, is running.
 --
--- An app without a name that shares no object may be a new app version of any other app without a
--- name. The objects of all those apps are then listed, and `is_certain` is false.
+-- If the app has no name and shares no object with a known app, `earlier.ids` is empty. It may then
+-- be a new app version of any app without a name. The objects of all those apps are listed, and
+-- `is_certain` is false.
 create or replace function {schema}.objects_to_drop(app_name text, objects text[])
   returns table (sort text, name text, id integer, is_certain boolean)
   language sql stable security definer set search_path = pg_catalog, pg_temp set jit = off as $$

@@ -2,7 +2,8 @@
 --
 -- Jobs, lanes and routes refer to a subscription by its id, so a rename does not touch them. A
 -- former name remains a name of its subscription, because older code still declares, enqueues and
--- pulls under it. Idempotency keys and portable unique keys are always made from the original name.
+-- pulls under it. Keys that contain the name, such as idempotency keys, are always made from the
+-- original name, so a rename does not change them either.
 
 -- A trigger on `subscription`. Refuses a new subscription under the former name of another, because
 -- each event would then be delivered twice.
@@ -20,9 +21,10 @@ begin
 end
 $$;
 
--- Renames a subscription, in its own row and in every table that refers to it by name. `settings`
--- are its sink's settings, sealed under the new name. The caller holds the routing lock, and has
--- checked that the name is free.
+-- Renames a subscription, in its own row and in every table that refers to it by name. The caller
+-- holds the routing lock, which keeps out fan-outs and other changes of subscriptions, and has
+-- checked that the name is free. It also passes the sink's `settings`, because their secrets are
+-- encrypted for the subscription's name, and it has encrypted them again for the new one.
 create or replace function {schema}.rename_subscription(
   renamed_id integer, new_name text, settings jsonb)
   returns void language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
@@ -61,7 +63,8 @@ begin
     name = case when p.id = namesake_id then new_name else p.name end
   where p.kind = former;
 
-  -- Renames the kind's timer, and generates its triggers again.
+  -- Renames the kind's timer, which is a row of `watch` with the type `timer:KIND`. `watch_mend`
+  -- then generates its trigger function again, unless the timer's table `t.id` no longer exists.
   update {schema}.watch w
   set type = 'timer:' || new_name
   where w.type = 'timer:' || former;
@@ -70,7 +73,8 @@ begin
   from {schema}.watch w, {schema}.watch_table(w.id) t(id)
   where w.type = 'timer:' || new_name and t.id is not null;
 
-  -- Renames the entries of plan files. A deleted subscription may have left one with the new name.
+  -- Renames the rows of `applied`, which lists what each plan file has declared. A deleted
+  -- subscription may have left a row with the new name, which is removed first.
   delete from {schema}.applied a
   where a.name = new_name and a.subscription_id <> renamed_id;
 
