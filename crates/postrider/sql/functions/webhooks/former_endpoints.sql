@@ -1,6 +1,11 @@
--- A trigger on `endpoint`. Notes the tenant and URL of an endpoint that is deleted or gets another
--- URL, so that an import does not create it again. A tenant's move needs no new note, because it
--- deletes only endpoints that it has copied, and copies the existing notes too.
+-- Remembers the webhook endpoints that a tenant has had. An import of endpoints may be repeated,
+-- and must not bring back one that has been removed since.
+--
+-- This trigger on `endpoint` fires when an endpoint is deleted or gets another URL. It notes the
+-- tenant and a hash of the old URL, because the URL itself may contain a secret.
+--
+-- `postrider.moving` is on while a tenant moves to another database. The move deletes only
+-- endpoints that live on there, so it notes none of them. It copies the existing notes itself.
 create or replace function {schema}.note_former_endpoint() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin

@@ -1,12 +1,18 @@
--- Records a verified request to a source, as an event of the type `incoming.SOURCE.TYPE`. Returns
--- 'recorded' or 'duplicate', or null if the source is no longer at the `revision` that verified it.
+-- Records an incoming webhook as an event of the type `incoming.SOURCE.TYPE`. A *source* is a
+-- sender of webhooks, and the HTTP server calls this function once it has verified a request with
+-- the source's settings. `sender_id` is the id that the sender gave its event. The payload is
+-- either JSON in `data`, or bytes in `body`.
 --
--- The event gets a UUIDv7 of its own, which inboxes need. The relay declares a new type as
--- internal.
+-- Returns 'recorded' or 'duplicate'. Returns null, and records nothing, if the source has changed
+-- or was deleted since the server read it at this `revision`.
 --
--- The HTTP server has measured the body against the source's limit, which replaces
--- `data_bytes_max`. JSON may take twice that limit as PostgreSQL prints it. If it takes more, it is
--- refused, and the server records the request as bytes instead.
+-- The event's id is not the sender's but a new UUIDv7, because an inbox reads the event's time from
+-- its id. The type need not be declared: the relay declares a new one as internal, so that its
+-- events reach no endpoint.
+--
+-- The HTTP server has measured the body against the source's limit, which applies instead of the
+-- setting `data_bytes_max`. JSON may grow when PostgreSQL prints it, so it may take twice that
+-- limit here. If it takes more, it is refused, and the server records the request as bytes instead.
 create or replace function {schema}.record_incoming(
   source text, revision uuid, sender_id bytea, type text, subject text, data jsonb, body bytea,
   content_type text, headers jsonb)
@@ -21,7 +27,8 @@ declare
   seq bigint;
   occurred_at timestamptz;
 begin
-  -- A limit above 4 MiB is in `large_body_bytes_max`. The settings then have the stand-in 4194303.
+  -- Release 0.1 refuses a limit above 4 MiB in `settings`. Such a limit is therefore in
+  -- `large_body_bytes_max`, and `settings` has the value 4194303 as a sign of that.
   select s.tenant,
     coalesce(
       case when s.settings -> 'body_bytes_max' = '4194303' then s.large_body_bytes_max end,
@@ -39,9 +46,11 @@ begin
   occurred_at := clock_timestamp();
 
   -- Detects a repeat by claiming a row of `record_key`, so a concurrent repeat waits for the first
-  -- commit. The row's id is the hash of the sender's id, with the version digit of a UUIDv8. The
-  -- same hash is passed in place of a hash of the content, because senders add retry counts, and a
-  -- repeat may therefore differ.
+  -- commit. The row's id is the start of `sender_hash`, with the version digit of a UUIDv8.
+  --
+  -- `claim_record_key` also takes a hash of the content, and rejects a known id with other content.
+  -- But senders add retry counts, so a repeat may differ. It therefore gets `sender_hash` again,
+  -- which is the same for every repeat. The null is the position in a batch.
   if not {schema}.claim_record_key(
     overlay(left(encode(sender_hash, 'hex'), 32) placing '8' from 13)::uuid,
     sender_hash, seq, occurred_at, null)
@@ -62,6 +71,7 @@ begin
     end if;
   end if;
 
+  -- `watch_fit` turns any text into a valid subject, so that an odd one does not fail the request.
   subject := {schema}.watch_fit(subject, 1024);
   data := case when body is null then coalesce(data, '{}') end;
   -- The nulls leave out the key, the headers and the position in a batch.
@@ -72,7 +82,8 @@ begin
     perform {schema}.check_unfit(type, data, null);
   end if;
 
-  -- An undeclared type has no schema, but a backlog limit may apply to it.
+  -- `is_checked` is null for an undeclared type. It has no schema, but a backlog limit may apply to
+  -- it.
   if is_checked is not false then
     perform {schema}.check_backlog(type, tenant, seq, null);
   end if;
