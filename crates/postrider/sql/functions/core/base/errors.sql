@@ -17,9 +17,12 @@ create or replace function {schema}.refuse(
   code text, field text, problem text, hint text default null, batch_position integer default null)
   returns void language plpgsql as $$
 declare
-  -- Whether the transaction has written nothing, which the error tells in its `datatype`. Client
-  -- libraries let a commit after a caught refusal pass only then, because it loses nothing. A
-  -- function that has itself made the first write sets `postrider.is_first_write`.
+  -- The error aborts the transaction, and its `datatype` says whether any writes are lost. If an
+  -- application catches the error and commits, client libraries raise an error of their own, unless
+  -- they have seen 'no_writes' here.
+  --
+  -- A transaction without an id has written nothing. `record` and `record_many` take an id before
+  -- some of their checks, and turn `postrider.is_first_write` on if there was none before.
   writes text := case
     when pg_current_xact_id_if_assigned() is null
       or current_setting('postrider.is_first_write', true) = 'on'
@@ -36,7 +39,7 @@ begin
     end || ' of the batch: ',
     '') || problem;
 
-  -- An option of `raise` must not be null.
+  -- An option of `raise` must not be null, so an error without a hint needs its own statement.
   if hint is null then
     raise exception using errcode = code, message = problem, column = field, constraint = code,
       datatype = writes;

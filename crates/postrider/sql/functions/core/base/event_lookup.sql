@@ -30,8 +30,9 @@ create or replace function {schema}.recent_event(bigint, timestamptz)
     and e.occurred_at >= {schema}.planning_day(-7) and e.occurred_at < {schema}.planning_day(3)
 $$;
 
--- Returns the events with the given seqs that occurred between two times of one day, and keeps no
--- lock. The calling statement must name `event`, so that no partition is replaced while it runs.
+-- Returns the events with the given seqs that occurred between two times of one day. It is planned
+-- for each call, and keeps no lock. So the calling statement must itself name the table `event`:
+-- its lock on that table keeps retention from replacing a partition while the statement runs.
 create or replace function {schema}.events_of_day(
   seqs bigint[], first timestamptz, last timestamptz)
   returns setof {schema}.event language plpgsql stable rows 1 cost 1
@@ -45,16 +46,17 @@ begin
   return query select * from {schema}.event e
     where e.seq = any(seqs) and e.occurred_at between first and last;
 
-  -- Rolling back the subtransaction releases the partition's locks, but keeps the returned rows.
+  -- This error is raised only to roll back the block's subtransaction. That releases the
+  -- partition's locks, but keeps the returned rows.
   raise no_data_found;
 exception when no_data_found then
   return;
 end
 $$;
 
--- Returns the event with the seq $1 and the time $2, whatever its age. Each event older than a week
--- needs a new plan, so pass large numbers of them to `events_of_day`. The limit skips the second
--- lookup if the first has found the event.
+-- Returns the event with the seq $1 and the time $2, whatever its age. `limit 1` skips the second
+-- lookup if the first has found the event. That second lookup is planned anew for each event, so to
+-- read many events older than a week, call `events_of_day` directly.
 create or replace function {schema}.event_at(bigint, timestamptz)
   returns setof {schema}.event language sql stable as $$
   select * from {schema}.recent_event($1, $2)
@@ -76,7 +78,8 @@ create or replace function {schema}.events_at(bigint[], timestamptz, timestamptz
   where $2 < {schema}.planning_day(-7) or $2 >= {schema}.planning_day(3)
 $$;
 
--- Returns the events with these seqs and times, with one lookup for each day.
+-- Returns the events with these seqs and times, with one lookup for each UTC day. The arrays have
+-- an entry for each event.
 create or replace function {schema}.scattered_events(seqs bigint[], times timestamptz[])
   returns setof {schema}.event language plpgsql stable rows 1 cost 1
   set plan_cache_mode = force_generic_plan as $$

@@ -1,7 +1,7 @@
 -- Helpers for the names of subscriptions, kinds, types and partitions.
 
 -- Returns the name that a subscription or job kind has now. Any other name is returned as it is.
--- `former_names is not null` lets the index `subscription_renamed` serve.
+-- `former_names is not null` lets the planner use the partial index `subscription_renamed`.
 create or replace function {schema}.current_name(name text) returns text
   language sql stable as $$
   select coalesce(

@@ -14,7 +14,9 @@ create or replace function {schema}.is_short(data jsonb) returns boolean
 $$;
 
 -- Returns the size of JSON as text, and whether exponents expand it to over 32 times its stored
--- size. Where printing could take long, `bytes` is only an estimate from the digits of its numbers.
+-- size. Where printing could take long, it first estimates the size by counting the digits of the
+-- numbers. If that estimate is clearly too large, it is returned as `bytes`, and nothing is
+-- printed.
 create or replace function {schema}.json_size(data jsonb, out bytes bigint, out is_expanded boolean)
   language plpgsql stable as $$
 declare
@@ -32,9 +34,10 @@ begin
   if stored > 65536
     or stored not between 1537 and 4096 and data @? 'strict $.** ? (@.abs() >= 1e1024)'
   then
-    -- `scale` counts the digits after the decimal point. For those before it, the bytes 2 and 3 of
-    -- a numeric's binary form have the number of four-digit groups, minus one. That is negative for
-    -- a number below 1.
+    -- Adds up the digits of the very large and very small numbers. `scale` counts those after the
+    -- decimal point. Those before it come from the numeric's binary form, whose bytes 2 and 3 have
+    -- the number of four-digit groups, minus one. For a number below 1 that value is negative (byte
+    -- 2 is 128 or more), and one digit is counted.
     select sum(scale(number::numeric) + case
         when get_byte(encoded, 2) < 128
           then 4 * (256 * get_byte(encoded, 2) + get_byte(encoded, 3) + 1)
@@ -47,7 +50,8 @@ begin
 
   is_expanded := coalesce(bytes > 32 * stored, false);
 
-  -- Measures the text, unless the estimate leaves no doubt because it is over twice the limit.
+  -- Measures the text, unless the estimate leaves no doubt: it shows an expansion, or is over twice
+  -- the limit. `bytes` is still null if there is no estimate.
   if not is_expanded
     and (bytes is null or bytes <= (select 2 * s.data_bytes_max from {schema}.setting s))
   then
@@ -100,8 +104,8 @@ declare
   bytes bigint := octet_length(body);
   is_expanded boolean;
 begin
-  -- Checks all fields but the type, which is passed as null, and the payload's size. For that, an
-  -- empty `data` or `body` stands in for the real one.
+  -- Lets `checked_data` check everything except the type and the payload's size. So it gets null
+  -- for the type, and an empty `data` or `body` in place of the real one.
   perform {schema}.checked_data(
     null, subject,
     case when body is null then '{}' else coalesce(data, '{}') end,
@@ -113,6 +117,8 @@ begin
     select z.bytes, z.is_expanded into bytes, is_expanded from {schema}.json_size(data) z;
   end if;
 
+  -- For expanded JSON, `check_json` raises the usual error. Any other payload is refused only if it
+  -- exceeds both limits.
   if is_expanded then
     perform {schema}.check_json('data', data, batch_position);
   elsif bytes > bytes_max and bytes > (select s.data_bytes_max from {schema}.setting s) then

@@ -1,7 +1,8 @@
 -- How a writer wakes the relay.
 --
--- One relay is the *leader*. While it sleeps, it holds the *wake lock*. Every writer tries to share
--- that lock, and sends a notification only if that fails. So a busy system sends none.
+-- A notification slows the commit that sends it, and only a sleeping relay needs one. One relay is
+-- the *leader*, and holds the *wake lock* while it sleeps. Every writer tries to share that lock,
+-- and sends a notification only if that fails. So a busy system sends none.
 
 -- Returns this schema's notification channel, and the keys of three advisory locks:
 --

@@ -1,8 +1,10 @@
--- What a claim does differently for a batched subscription without order. These are functions, so
--- that the claims of other subscriptions do not pay for their plans.
+-- What the statement `claim_jobs.sql` does differently for a batched subscription without order,
+-- where one row of `job` may be a batch of several jobs. These are functions, so that the claims of
+-- other subscriptions do not pay for their plans.
 
 -- Locks a subscription's next rows that are due between `since` and `until`. Returns how many of
--- them a claim can take without exceeding `most` jobs. It can always take the first row.
+-- them a claim can take without exceeding `most` jobs, but at least one if there is any. With
+-- batches of 600, 300 and 600 jobs, it returns 2 if `most` is 1,000, and 1 if it is 100.
 --
 -- A job that died with its process counts as `most` jobs. So it is claimed alone, which shows
 -- whether it causes the crash.
@@ -12,7 +14,7 @@ create or replace function {schema}.rows_to_claim(
 declare
   due no scroll cursor for
     select case
-      -- Version 0.3.0 stores no reason, and tells a crash only by the text of the error.
+      -- Version 0.3.0 leaves `ended_because` null, so there the error's text shows a crash.
       when coalesce(
           j.ended_because = 'crashed', j.last_error like 'attempt % died with its process %')
         then most
@@ -52,7 +54,8 @@ end
 $$;
 
 -- Like `jobs_of_rows`, for the rows that a claim has locked. This function is volatile, so it sees
--- their latest changes. It also lets the claim start each batch as a whole.
+-- their latest changes. It also calls `keep_batches_whole`: without that, a trigger would split
+-- each batch when the claim marks its row as running.
 create or replace function {schema}.claimed_jobs(row_ids bigint[]) returns bigint[]
   language plpgsql strict as $$
 begin

@@ -1,9 +1,10 @@
 -- Locks and completes leased jobs that may be in batches, for the functions that a handler calls in
 -- its own transaction: those of `settle.sql` and `steps/steps.sql`.
 
--- Counts the jobs of a completed batch in the sequence `batched_count`, and returns `size`. The
--- batch's row is counted elsewhere as one job, so this adds `size - 1`, of which `nextval` adds
--- one. Simultaneous calls can lose a count, which is acceptable for a chart of rates.
+-- Counts the jobs of a completed batch for the chart of rates, and returns `size`. That chart
+-- counts the rows of the history, so the sequence `batched_count` must add the batch's other
+-- `size - 1` jobs. `nextval` adds one of them, and `setval` the remaining `size - 2`. Simultaneous
+-- calls can lose a count, which is acceptable for a chart.
 create or replace function {schema}.count_batch(size smallint) returns smallint
   language plpgsql strict security definer set search_path = pg_catalog, pg_temp as $$
 begin
@@ -44,12 +45,13 @@ begin
 end
 $$;
 
--- Splits a job's batch into single jobs. The handlers of the other jobs then wait only for this
--- transaction, whereas splitting off one job at a time would make each wait for the one before.
+-- Splits the batch that contains a job, if there is one, into single jobs. A split locks the
+-- batch's row until the transaction ends. If each handler split off only its own job, the handlers
+-- would get that lock one after another. This way, all others wait only for this transaction.
 create or replace function {schema}.split_whole(job_id bigint, token bigint) returns void
   language plpgsql as $$
 begin
-  -- The jobs do not stay `together` (false), and the call `waits` for a locked batch (true).
+  -- The arguments are the batch's ids, the token for each, `together` (false) and `waits` (true).
   perform {schema}.split_off((j.batch).ids, array_fill(token, array[j.batch_size]), false, true)
   from {schema}.job j
   where j.id = {schema}.unfinished_row_of(job_id) and j.batch_size is not null;
@@ -64,7 +66,7 @@ create or replace function {schema}.lock_leased_job(job_id bigint, token bigint)
 declare
   tenant text;
 begin
-  -- The second try finds a job that the first has taken out of its batch.
+  -- If the job has no row of its own at the first try, its batch is split for the second.
   for try in 1..2 loop
     select j.tenant into tenant from {schema}.job j
       where j.id = job_id and j.lease_token = token and j.batch_size is null for share;

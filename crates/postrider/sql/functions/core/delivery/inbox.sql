@@ -1,7 +1,13 @@
 -- The inbox: detects duplicate events in the transaction in which a consumer applies them.
+--
+-- `first_time` inserts a row into `inbox`, and a conflict shows a duplicate. That table is
+-- partitioned by the *event's day*, which is the same for every delivery of an event.
+-- `forget_inbox` drops the days before the inbox's *first day*, and events from those days are
+-- refused.
 
 -- Returns which parameter of `first_time` determines an event's day, to name it in an error: the id
--- for a UUIDv7, otherwise the time.
+-- for a UUIDv7, otherwise the time. The pattern tests a UUID's digits of the version and the
+-- variant.
 create or replace function {schema}.inbox_field(event_id uuid) returns text
   language sql immutable as $$
   select case when replace(event_id::text, '-', '') ~ '^.{12}7.{3}[89ab]' then 'event_id'
@@ -70,9 +76,10 @@ begin
     on conflict do nothing;
   is_first := found;
 
-  -- The sequence `inbox_floor` has the inbox's first day, counted from 1970. It is read after the
-  -- insert, whose lock blocks retention. A retention that came earlier has raised the first day
-  -- already.
+  -- Refuses an event from before the first day, because the row that would show a duplicate may be
+  -- gone. The sequence `inbox_floor` has that day, counted from 1970. It is read after the insert,
+  -- so that no race is missed: a later retention must wait for the insert's lock, and an earlier
+  -- one has raised the first day already.
   if day - date '1970-01-01' < (select f.last_value from {schema}.inbox_floor f) then
     perform {schema}.refuse('PR009', {schema}.inbox_field(event_id),
       format('%s: the event %s is dated %s, which is older than the inbox retention',

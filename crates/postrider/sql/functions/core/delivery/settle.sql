@@ -23,8 +23,9 @@ begin
       'Numbers are written out in full, so 1e5000 has 5001 digits. Send such numbers as strings.');
   end if;
 
-  -- Most jobs have a row of their own. `false` makes `complete_rows` leave a batch alone, so any
-  -- other job is taken out of its batch for a second try.
+  -- Most jobs have a row of their own, and the first try completes them. A job in a batch is left
+  -- alone (`batches` is false), so its batch is split for a second try. If that completes nothing
+  -- either, the job is not leased under this token.
   if {schema}.complete_rows(array[job_id], token, output, false) = 1 then
     return;
   end if;
@@ -48,8 +49,10 @@ begin
     perform {schema}.refuse('PR002', 'job_ids', 'job_ids: must be an array of at most 1000 ids');
   end if;
 
-  -- Gives the jobs rows that have no other jobs, and completes those rows as a whole, without an
-  -- output. The flags that are true are `together` and `waits`, and then `batches`.
+  -- `split_off` separates these jobs from the others in their batches, but keeps them `together`
+  -- (the first true), and `waits` for locked batches (the second). `complete_rows` then completes
+  -- their rows, with no output (null) and including `batches` (true). `lost` counts the jobs that
+  -- it missed.
   perform {schema}.split_off(job_ids, array_fill(token, array[cardinality(job_ids)]), true, true);
   lost := (select count(distinct id) from unnest(job_ids) id)
     - {schema}.complete_rows(job_ids, token, null, true);
@@ -65,7 +68,9 @@ $$;
 
 -- Returns the tenant of a job, and raises an error if the job is not leased under the token. A job
 -- in a batch gets a row of its own here, so that no handler's transaction has to split the batch.
--- Unlike `lock_leased_job`, this usually locks and writes nothing.
+--
+-- A leased job that already has its own row is only read, without a lock. For any other, the first
+-- subquery is null, and `lock_leased_job` splits its batch or raises the error.
 create or replace function {schema}.check_lease(job_id bigint, token bigint) returns text
   language plpgsql as $$
 begin

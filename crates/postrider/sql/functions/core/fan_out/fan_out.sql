@@ -1,8 +1,14 @@
--- The steps of a fan-out that have plans of their own. The part `fan_out` calls them, and
--- `queries/core/fanout/fanout_owed.sql` has the terms.
+-- The steps of a fan-out that are functions, so that they have plans of their own: reading the
+-- events, keeping the order of keys, filtering and coalescing, and inserting batches. The fan-out
+-- itself is `queries/core/fanout/fanout_owed.sql`, which locks some owed rows, with the part
+-- `fan_out`.
+--
+-- Events are passed as parallel arrays of their seqs and times, which together are their primary
+-- key.
 
--- Returns what a fan-out needs of each event, as `read_events` finds them. It is volatile, so that
--- its snapshot is no older than the partitions that it reads.
+-- Returns the columns that a fan-out needs of each event. `first_at` and `last_at` are the earliest
+-- and latest of `times`. The function is volatile, so that it takes a new snapshot: an older one
+-- would not see the rows of a partition that retention has just replaced by a copy.
 create or replace function {schema}.event_keys(
   seqs bigint[], times timestamptz[], first_at timestamptz, last_at timestamptz)
   returns table (seq bigint, occurred_at timestamptz, type text, tenant text, key text)
@@ -24,7 +30,7 @@ $$;
 -- - Otherwise it is taken, like every other event.
 --
 -- `seqs` ascend, and `checkpoint` is the relay's; see `relay_checkpoint`. Returns the seqs of the
--- deferred events, and of those set behind.
+-- deferred events, and of those set behind. Null, like an empty array, means that there are none.
 --
 -- Indexes: owed_pkey from the watermark, fanout_failure_pkey and fanout_failure_of_key.
 create or replace function {schema}.keep_order(
@@ -38,7 +44,8 @@ declare
   others_below constant bigint :=
     case when last_seq - seqs[1] < cardinality(seqs) then seqs[1] else last_seq end;
 begin
-  -- Usually no earlier event is owed or failing, and then no event is read.
+  -- Returns early, without reading any event, if no earlier event is owed and none is failing.
+  -- `min` is null if `fanout_failure` is empty, which `is not true` counts as none.
   if not exists ({earlier_owed(seqs => seqs, below => others_below, checkpoint => checkpoint)})
       and ((select min(f.seq) from {schema}.fanout_failure f) < last_seq) is not true then
     return;
@@ -64,8 +71,9 @@ begin
     group by 1, 2
   ),
 
-  -- The locked events that come after an unlocked one of their key. One sort serves all keys,
-  -- whatever the planner expects of their number.
+  -- The locked events that come after an unlocked one of their key. `is_next` is true while all
+  -- events of the key so far are locked here. One sort serves all keys, whatever the planner
+  -- expects of their number.
   overtaking as materialized (
     select k.seq
     from (
@@ -105,8 +113,9 @@ $$;
 -- ids of the jobs. A subscription may have three rows:
 --
 -- - The events whose jobs the caller must insert.
--- - With `filter_error`: the events on which its filter failed, whose jobs are stored here. To keep
---   the result short, the error is an empty text for all but ten subscriptions.
+-- - With `filter_error`: the events on which its filter failed, whose jobs this function has
+--   already stored. `filter_error` is one of the errors, or, to keep the result short, an empty
+--   text for all but ten subscriptions.
 -- - With `leaders`: the events that get no job of their own. For each, `leaders` has the seq of its
 --   leader, and `ids` the leader's job.
 create or replace function {schema}.select_events(
@@ -179,7 +188,8 @@ begin
 
         union all
 
-        -- The latest event of each subject leads.
+        -- One job for each subject, with the columns of its latest event, which is the leader.
+        -- `coalesced_seqs` are the subject's other events.
         select p.subscription_id,
           max(p.seq),
           (array_agg(p.occurred_at order by p.seq desc))[1],
@@ -236,8 +246,10 @@ $$;
 -- Inserts a fan-out's jobs for a batched subscription, as rows of up to `size` jobs. The arrays
 -- have an entry for each job, and `ids` ascend.
 --
--- With a `session`, it tries to lease the jobs at once to that owner of the stream;
--- `lease_to_owner` explains `last_token` and `keys_away`. Returns whether they were leased.
+-- `session` is null, or the owner of the subscription's stream. The function then tries to lease
+-- the jobs to that owner at once, which saves a claim; `lease_to_owner` in `order/streams.sql`
+-- explains `last_token` and `keys_away`. Returns true if the jobs were leased, and false if they
+-- are pending.
 create or replace function {schema}.insert_batches(
   subscription integer, job_priority smallint, size integer, in_order boolean,
   ids bigint[], seqs bigint[], times timestamptz[], tenants text[], keys text[], at timestamptz,
@@ -264,7 +276,8 @@ begin
 
   -- Cuts the jobs into rows. The ids of a row must span less than `size`, which is at most 1,000,
   -- because lookups seek a job's batch only that far below its id. Other sessions draw ids too, so
-  -- a row may have fewer jobs. `width_bucket(x, ids)` is the position of the last id up to `x`.
+  -- a row may have fewer jobs: with the size 3, the ids 1, 2, 5, 6 and 7 give the rows (1, 2) and
+  -- (5, 6, 7). `width_bucket(x, ids)` is the position of the last id up to `x`.
   while position_reached < cardinality(ids) loop
     firsts := firsts || position_reached + 1;
     position_reached := width_bucket(ids[position_reached + 1] + size - 1, ids);

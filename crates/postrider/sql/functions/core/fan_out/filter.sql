@@ -1,19 +1,23 @@
 -- Subscription and endpoint filters: whether an event matches, and what the check may cost.
 --
--- A statement cannot put a timeout on its own JSON path evaluation, so the cost is estimated
--- beforehand from the path and the event.
+-- A filter is a JSON path that the fan-out evaluates on each event, through `filter_verdict`. A
+-- slow one would delay all other events, and a statement cannot put a timeout on a part of itself.
+-- So the cost is estimated beforehand from the path and the event, and a costly filter counts as
+-- failed.
 
--- Estimates the cost of a filter from its text. `lists` is 1 if it scans each array once, 2 if it
--- compares every item of one array with every item of another, and so on. `levels` is the number of
--- nested `.**`.
+-- Estimates the cost of a filter from its text. `lists` is the number of nested loops over arrays,
+-- and `levels` the number of nested `.**`. For example:
+--
+--   $.data.a[*] ? (@ > 5)             lists = 1: one pass over `a`
+--   $.data.a[*] ? (@ == $.data.b[*])  lists = 2: one pass over `b` for each item of `a`
 --
 -- Costs add up within one condition. Of the conditions that `&&` or `||` join, the highest counts.
 create or replace function {schema}.filter_work(
   filter jsonpath, out lists integer, out levels integer) language plpgsql immutable as $$
 declare
   token text;
-  -- The arrays are stacks, with an entry for each open parenthesis. These four have the cost of the
-  -- current condition, and the highest cost of the conditions before it.
+  -- The arrays are stacks, with an entry for each open parenthesis. `_now` is the cost of the
+  -- current condition, and `_most` the highest cost of the earlier conditions in that parenthesis.
   lists_now integer[] := '{0}';
   lists_most integer[] := '{0}';
   levels_now integer[] := '{0}';
@@ -79,15 +83,19 @@ declare
   -- An upper bound for the items of all arrays. No value is stored in less than four bytes.
   items numeric := pg_column_size(event) / 4;
 begin
-  -- Each further `.**` visits an item once for each level above it. The estimate assumes eight such
-  -- levels on average, so it does not cover an event with over sixteen.
+  -- Each `.**` after the first visits an item once for each level above it. The estimate assumes
+  -- eight such levels on average. That is too few for an event that is nested more than sixteen
+  -- levels deep (`$.**{17}`), which therefore always counts as too slow.
   if work.levels > 1 and (items * 8 ^ (work.levels - 1) > 5000000 or event @? '$.**{17}') then
     return true;
-  -- Comparisons are most numerous if the items are spread evenly over the lists.
+  -- Comparisons are most numerous if the items are spread evenly over the lists. If even that is
+  -- few enough, the filter is fast. Otherwise the next branches try to count the items more
+  -- exactly.
   elsif work.lists = 1 or (items / work.lists) ^ work.lists <= 10000000 then
     return false;
   elsif path !~ '@|\.\*|keyvalue' then
-    -- The path uses only fields and indexes from the root, so their items can be counted.
+    -- The path has no `@` and no wildcard for members, so it reads only fixed places such as
+    -- `$."data"."a"[*]`. These are cut out of its text, and the items at each are counted.
     select count(*) into items
     from (
       select distinct m[1] as part
@@ -182,7 +190,7 @@ begin
     return null;
   end if;
 
-  -- Makes a plain copy. A stored value would be decompressed again for each name.
+  -- Makes an uncompressed copy. A stored value would be decompressed again for each name.
   data := data #> '{}';
   if jsonb_typeof(data) <> 'object' then
     return data;

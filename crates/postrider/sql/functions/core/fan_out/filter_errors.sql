@@ -1,10 +1,13 @@
--- An event on which the filter of a subscription with `block` or `park` raises an error is
--- *unjudged*. It must neither be delivered nor be overtaken. So its job waits in its key's lane
+-- Triggers for the events on which a subscription's filter has raised an error.
+--
+-- If the subscription keeps order with the failure policy `block` or `park`, such an event is
+-- *unjudged*: it must neither be delivered nor be overtaken. So its job waits in its key's lane
 -- with a due time that never comes, until an operator retries or skips it. The key's earlier jobs
 -- still run.
 
--- Marks a lane as blocked once an unjudged job is its next. This is a trigger on `lane`, so that it
--- also applies to the claims of an older engine.
+-- Marks a lane as blocked once an unjudged job is its next. This is a trigger on `lane`, which
+-- fires when `next_due_at` is set to the due time of unjudged jobs. As a trigger, it also applies
+-- to the claims of an older engine.
 create or replace function {schema}.block_lane_of_unjudged() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp
   set enable_seqscan = off set enable_sort = off set jit = off as $$
@@ -33,8 +36,10 @@ $$;
 -- Cleans up when a subscription stops keeping order; a trigger on `subscription`. Its unjudged jobs
 -- are discarded, like any whose filter fails from now on.
 --
--- Its blocked and parked keys are released. If the subscription still has a lane for each key, an
--- operator can do that later, so only the keys that the discarded jobs held are released here.
+-- It also releases blocked and parked keys:
+--
+-- - all of them, if the subscription no longer has a lane for each key;
+-- - otherwise only those that a discarded job had held. An operator can still release the others.
 create or replace function {schema}.follow_end_of_order() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
@@ -56,7 +61,7 @@ begin
 
   select array_agg(g.id) into discarded from gone g;
 
-  -- Locks the lanes in the order in which settles do.
+  -- Releases the keys. The lanes are locked by id, as settles lock them, to avoid a deadlock.
   update {schema}.lane l
     set (held, held_reason, held_job_id, held_at, held_until) = (null, null, null, null, null),
       next_due_at = now(), version = l.version + 1

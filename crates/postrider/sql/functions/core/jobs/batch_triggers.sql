@@ -1,5 +1,6 @@
--- Triggers that keep batches correct when a statement treats each row of `job` or `job_history` as
--- a single job, and when a subscription starts or stops batching. `batches.sql` has the terms.
+-- Triggers that keep batches correct. A batch is a row of `job` or `job_history` that stands for
+-- several jobs, and has the id of the first; see `batches.sql`. One trigger acts when a statement
+-- treats such a row as a single job, and another when a subscription starts or stops batching.
 
 -- Splits a batch whose row was changed or deleted, because the statement meant only the first job.
 -- The other jobs get new rows, in the state that they had. Does nothing if the transaction has
@@ -24,8 +25,10 @@ begin
   changes_lanes := tg_op = 'UPDATE'
     and (new.lane_id, new.place) is distinct from (old.lane_id, old.place);
 
-  -- A pending batch is split into about 32 smaller batches, and these into single jobs only when
-  -- they change in turn, because one claim can change hundreds of rows.
+  -- Splits the batch. The last argument is the size of the new rows, usually 1. But a pending batch
+  -- that stays in its lane is split only into about 32 smaller ones, which are split again when
+  -- they change in turn. One claim can change hundreds of batches, and a row for each of their jobs
+  -- would be too many.
   perform {schema}.split_batch(old, (old.batch).ids,
     case when old.state = 'pending' and not changes_lanes then 1 + old.batch_size / 32 else 1 end);
 
@@ -52,8 +55,9 @@ $$;
 -- Moves the holds of an ordered subscription's keys to the lanes that these keys have now. A job
 -- that ran during a change of lanes may have left a hold on its former lane.
 --
--- A paused lane may be that of a whole tenant. So a pause moves only from the lanes that older
--- releases gave to keys, whose ids have the subscription in their upper 32 bits.
+-- A hold of the kind 'paused' may be on the lane of a whole tenant, and must then stay there. So it
+-- moves only from a lane that an older release gave to a key, which `id >> 32 = subscription`
+-- recognizes.
 create or replace function {schema}.move_holds(subscription integer) returns void
   language sql as $$
   with former as (
@@ -74,9 +78,10 @@ create or replace function {schema}.move_holds(subscription integer) returns voi
     excluded.held_until, excluded.tenant, excluded.key, l.version + 1)
 $$;
 
--- Keeps a subscription's batches and lanes consistent, whichever statement changes it; a trigger on
--- `subscription`. During a *change of lanes*, its jobs up to the id `lanes_change_up_to` may still
--- be in their former lanes. Engines move them, lower that bound, and clear it at the end.
+-- Begins, advances and ends a *change of lanes*; a trigger on `subscription`. When an ordered
+-- subscription starts or stops batching, its jobs belong in other lanes. Those up to the id
+-- `lanes_change_up_to` may still be in their former ones. Engines move them, lower that bound as
+-- they go, and clear it at the end.
 create or replace function {schema}.follow_batching() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin

@@ -1,9 +1,13 @@
 -- Finds and splits batches: rows of `job` and `job_history` that stand for several jobs.
 --
--- A batch's row has the id, event and tenant of its first job, and its other columns apply to all
--- of its jobs. The ids of these jobs are below the row's id plus 1,000, so a short range of an
--- index finds a job's batch. `greatest(id, 0) - 1000` starts that range without an overflow for any
--- id. Rows are split, but never merged.
+-- A batch's row has the id, event and tenant of its first job. `batch_size` is the number of its
+-- jobs, and `batch` has their `ids`, and the `seqs` and `times` of their events. Both are null in
+-- the row of a single job. The other columns apply to all jobs of the row. Rows are split, but
+-- never merged.
+--
+-- The ids of a batch's jobs are below the row's id plus 1,000. So the batch of the job 5,300 is
+-- found among the rows with ids from 4,301 on. That bound is written `greatest(id, 0) - 1000`,
+-- which cannot overflow for a negative id.
 
 -- Returns the jobs of the batch $1. The planner inlines this function, so `tenant` costs nothing
 -- unless it is used. The parameter has no name, for the reason given in `base/event_lookup.sql`.
@@ -42,15 +46,17 @@ begin
 end
 $$;
 
--- Returns the ids of the batches in the table `source` that may contain any of the next `most` jobs
--- above `after`.
+-- Returns the ids of the batches in the table `source`, which is `job` or `job_history`, that may
+-- contain any of the next `most` jobs above the id `after`. It serves the part `job_chunk`, which
+-- lists jobs by id, and may return more batches than that needs.
 create or replace function {schema}.next_batches(
   source text, after bigint, most bigint, out ids bigint[])
   language plpgsql stable as $$
 begin
-  -- $1 is `after`, and $2 is `most`. For each batch `b`, `before` counts the jobs in the batches
-  -- before it. Up to 1,000 of those jobs may have ids up to `after`, and as many may have ids above
-  -- the first job of `b`. So `b` is still needed while `before` exceeds `most` by less than 2,000.
+  -- %s.%I is the table, $1 is `after`, and $2 is `most`. For each batch `b`, `before` counts the
+  -- jobs in the batches before it, and `b` is not needed once these supply the `most` jobs. But up
+  -- to 1,000 of them may not count because their ids are not above `after`, and up to 1,000 because
+  -- they come after the first job of `b`. Hence the margin of 2,000.
   execute format(
     'select array(
        select b.id from (
@@ -74,7 +80,8 @@ $$;
 create or replace function {schema}.part_labels(ids bigint[], chosen bigint[], size integer)
   returns bigint[] language plpgsql immutable set plan_cache_mode = force_generic_plan as $$
 begin
-  -- The division gives 0 for the first job, 1 for the next `size` jobs, and so on.
+  -- The division gives 0 for the first job, 1 for the next `size` jobs, and so on. With `size` 2
+  -- and five chosen jobs, the labels are 0, 1, 1, 2, 2.
   return array(
     select case
       when m.id in (select unnest(chosen)) then coalesce((m.nth + size - 2) / size, 0)
@@ -140,7 +147,8 @@ begin
 end
 $$;
 
--- Divides `b`, a locked or deleted row of `job`, as `part_labels` plans it. Claims do not use this.
+-- Divides `b`, a locked or deleted row of `job`, as `part_labels` plans it, and wakes its lane. A
+-- claim calls `divide_batch` directly instead.
 create or replace function {schema}.split_batch(b {schema}.job, chosen bigint[], size integer)
   returns void language plpgsql as $$
 begin
@@ -153,8 +161,9 @@ begin
 end
 $$;
 
--- Sets whether the rest of the transaction changes all jobs of a batch when it changes its row; see
--- `split_changed_batch`.
+-- Sets what the rest of the transaction means when it updates or deletes a batch's row. With true,
+-- it means all of the batch's jobs. With false, which is the default, it means only the first, and
+-- the trigger `split_changed_batch` gives the others new rows.
 create or replace function {schema}.keep_batches_whole(whole boolean) returns text
   language sql as $$
   select set_config('postrider.batches', case when whole then 'whole' else '' end, true)
@@ -185,15 +194,17 @@ begin
         array(
           select m.id
           from (select unnest((j.batch).ids) as id) m
-          -- Compares pairs of a job and its token. Without `tokens`, 0 stands for the token on
-          -- both sides. `is true` makes the `in` a hashed test instead of a join.
+          -- A job is chosen if it is wanted, and its row has the wanted token. If `tokens` is null,
+          -- both sides use 0 as the token, so that only the ids are compared. `is true` makes the
+          -- `in` a hashed test instead of a join.
           where ((m.id, case when tokens is null then 0 else j.lease_token end) in (
             select wanted.id, coalesce(wanted.token, 0)
             from (select unnest(ids) as id, unnest(tokens) as token) wanted)) is true
         ) as chosen
       from {schema}.job j
       where j.batch_size is not null and j.id = any(array(
-        -- One range of the index serves all ids within the same thousand.
+        -- The batches that start up to 1,000 below a wanted id. The ids are grouped by thousands,
+        -- so that one scan of the index serves each group.
         select near.id
         from (
           select min(wanted.id), max(wanted.id)
@@ -223,8 +234,8 @@ begin
         is distinct from (seen.batch_size, seen.lease_token);
       exit when has_changed;
 
-      -- The chosen jobs get a row each, with the size 1, or one row together, with the size null.
-      -- A batch whose jobs are all chosen and stay together is such a row already.
+      -- With the `size` 1, the chosen jobs get a row each. With null, they get one row together.
+      -- Nothing is split if they are to stay together and are the whole batch.
       if not together or cardinality(seen.chosen) < locked.batch_size then
         perform {schema}.split_batch(locked, seen.chosen, case when not together then 1 end);
       end if;
@@ -263,7 +274,7 @@ create or replace function {schema}.split_off_completed(ids bigint[]) returns vo
 declare
   next_batch {schema}.job_history;
 begin
-  -- Keeps the trigger from splitting the rows that are deleted here.
+  -- Keeps the trigger `split_changed_batch` from splitting the rows that are deleted here.
   perform {schema}.keep_batches_whole(true);
 
   -- Each round splits the first batch that still contains one of the jobs.

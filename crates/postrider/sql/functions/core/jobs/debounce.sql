@@ -1,6 +1,9 @@
 -- Keeps a debounced job from overlapping its *predecessors*, the earlier jobs of its unique key. A
--- strict engine calls `await_predecessors` before it calls the handler, so claims need no condition
--- for debounced jobs.
+-- debounce replaces only a pending job. If the earlier job is running, `enqueue` inserts a second
+-- one, which could otherwise run beside it, or before its retry.
+--
+-- A job is claimed as usual, and an engine with the switch `strict` then calls `await_predecessors`
+-- before the handler. While there is a predecessor, the job is *put off*: it becomes pending again.
 --
 -- A debounced row of `job` has:
 --
@@ -9,8 +12,8 @@
 --   behind_job_id  the job for which it was put off
 --   is_awaited     true, so that the trigger `call_group` sees its end, whoever ends it
 --
--- That trigger calls `wake_successors`. It may find a successor locked, or not pending yet. So a
--- job is put off only for a while, and then calls `await_predecessors` again.
+-- That trigger calls `wake_successors`, which makes the waiting jobs due. It misses one that is
+-- locked, or not pending yet. So a job is put off only for a while, and then asks again.
 
 -- Returns the other jobs that the unique key of the debounced job `j` lists. A key lists all its
 -- unfinished jobs, except any that was retried after its end.
@@ -20,8 +23,9 @@ declare
   identity jsonb;
   hashes bytea[];
 begin
-  -- `unique_identity` raises an error if the arguments lack a member that `debounced_by` names.
-  -- They can after a change by hand, which must not keep the job from ending.
+  -- Returns no jobs unless the arguments have every member that `debounced_by` names ('{*}' and
+  -- '{}' name none). After a change by hand they may lack one. `unique_identity` would then raise
+  -- an error, which would keep the job from ending.
   if (j.debounced_by in ('{*}', '{}')
       or jsonb_typeof(j.arguments) = 'object' and j.arguments ?& j.debounced_by) is not true then
     return '{}';
@@ -29,7 +33,8 @@ begin
 
   identity := {schema}.unique_identity(j.tenant, j.arguments, j.debounced_by, null);
 
-  -- A key is stored by the id of its kind. One that a move has copied is still stored by the name.
+  -- A key's hash is made from the id of its kind. In a key that a tenant's move has copied here, it
+  -- is still made from the kind's original name. Both hashes are looked up.
   hashes := array[
     {schema}.unique_hash(to_jsonb(j.subscription_id), identity),
     {schema}.unique_hash(
@@ -57,10 +62,13 @@ begin
   return array(
     select j.id from {schema}.job j
     where j.id = any(others)
-      -- A job that is merely scheduled, neither debounced nor begun, is no predecessor.
+      -- A predecessor is debounced itself, or has begun: it is running, or has had an attempt or a
+      -- step. A job that is merely scheduled for later is none.
       and (j.debounced_at is not null or j.state = 'running' or j.attempt > 0
         or {schema}.unique_state(j.id, j.state) <> 'pending')
-      -- One that comes later in the same lane could not end while this job waits.
+      -- Nor is a job that comes later in the same ordered lane, because it could not end while this
+      -- job waits. `is not true` keeps the jobs without a lane or a place, for which the test is
+      -- null.
       and (j.lane_id = own.lane_id and j.place > own.place) is not true
       and (coalesce(j.debounced_at, j.created_at), j.id) < (own.debounced_at, own.id));
 end
@@ -68,9 +76,10 @@ $$;
 
 -- Returns how long to put off a running debounced job, or null if its handler may be called.
 --
--- A predecessor that is pending and has no steps is not awaited but cancelled, without a cancel
--- event. `enqueue` would replace such a job too. So this job does not wait for the predecessor's
--- backoff, and the predecessor's retry cannot overwrite newer work.
+-- A predecessor that is pending and has no steps, such as one that waits for a retry, is cancelled
+-- as 'replaced' instead of being awaited. It gets no cancel event. `enqueue` would have replaced
+-- such a job too. So this job need not wait out the predecessor's backoff, and the predecessor's
+-- retry cannot overwrite newer work.
 create or replace function {schema}.await_predecessors(job_id bigint, token bigint)
   returns interval language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -99,7 +108,7 @@ begin
   update {schema}.job j set behind_job_id = predecessor
     where j.id = job_id and j.lease_token = token and j.behind_job_id is distinct from predecessor;
 
-  -- The longer the job has waited, the longer it is put off.
+  -- The job is put off for a quarter of the time that it has waited, from a second to a minute.
   return case when predecessor is not null
     then least(greatest((now() - own.debounced_at) / 4, '1 second'), '1 minute') end;
 end
@@ -111,8 +120,8 @@ create or replace function {schema}.wake_successors(ended {schema}.job) returns 
 declare
   woken bigint[];
 begin
-  -- Above READ COMMITTED, locking a job that has changed since the snapshot would fail the
-  -- transaction. A tenant's move deletes jobs without ending them.
+  -- Wakes nothing above READ COMMITTED, where locking a job that has changed since the snapshot
+  -- would fail the transaction. Nor during a tenant's move, which deletes jobs that have not ended.
   if current_setting('transaction_isolation') <> 'read committed'
       or current_setting('postrider.moving', true) = 'on' then
     return;

@@ -7,9 +7,9 @@
 create or replace function {schema}.discard_headers(job_id bigint, handled_by text, error text)
   returns jsonb language plpgsql stable as $$
 begin
-  -- The error of a call with several jobs may quote the payloads of the others, and an erasure of
-  -- those would miss the quote in this event. `neighbours` has the ranges of ids that were in the
-  -- call, so anything but the one range of this job alone means that there were others.
+  -- If the job failed in one call with other jobs, the error may quote their payloads. Erasing one
+  -- of those would not find the quote in this event, so the error is replaced by a neutral text.
+  -- `neighbours` has the ranges of ids in that call: for the job 7 alone, it would be `[[7, 7]]`.
   if exists (
     select from {schema}.job_attempt a
     where a.job_id = discard_headers.job_id
@@ -49,7 +49,8 @@ begin
   if declared.type is null or {has_end_event(job => j, is_cancelled => is_cancelled)} then
     return;
   elsif j.event_seq is not null then
-    -- An end event causes no further one, which could go on for ever. Nor does an erased event.
+    -- The job delivered an event. If that is itself an end event, no further one is recorded,
+    -- because that could go on for ever. Nor is one if the event is erased or gone.
     select * into original from {schema}.event_at(j.event_seq, j.event_occurred_at);
     if not found
       or original.headers ?| '{postrider-discarded-job,postrider-cancelled-job,postrider-erased}'
@@ -58,6 +59,8 @@ begin
     end if;
   end if;
 
+  -- The arguments are the type, subject, key, tenant, data, body, content type and headers. They
+  -- come from the job's event, or from the job itself if it was enqueued.
   recorded := {schema}.record_own(
     declared.type,
     coalesce(original.subject, j.key, 'job:' || j.id),

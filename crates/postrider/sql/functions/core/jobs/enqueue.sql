@@ -43,8 +43,9 @@ declare
   new_idempotency_key uuid;
 begin
   -- Takes the insert's table lock before drawing the id, which is the job's place in an ordered
-  -- lane. The end of a tenant's move gives the last held jobs new places while it locks `job`. A
-  -- writer that had drawn its id and then waited for that lock would get ahead of them.
+  -- lane. At its end, a tenant's move locks `job` and gives new places to the jobs that it has
+  -- held. A writer that drew its id first and then waited for that lock would have a lower place
+  -- than those older jobs, and overtake them.
   lock table only {schema}.job in row exclusive mode;
 
   -- Looks up the kind. If it has been renamed, a second round looks up its current name.
@@ -62,8 +63,9 @@ begin
     kind := {schema}.current_name(kind);
   end loop;
 
-  -- Validates the job. A typical one passes in a single expression, because each further expression
-  -- would slow down every job.
+  -- Validates the job. A typical one has no options, no tenant and short arguments. It passes this
+  -- one test, because each further expression would slow down every job. If the test fails, or is
+  -- null for a null tenant or null arguments, the full checks run.
   if (num_nonnulls(run_at, delay, priority, max_attempts, key, unique_by, unique_for, debounce,
       debounce_max, expires_at, expires_after) = 0
     and tenant = ''
@@ -87,9 +89,9 @@ begin
   enqueue.job_id := nextval('{schema_in_literal}.job_id_seq');
   enqueue.result := 'inserted';
 
-  -- A unique job claims its unique key, and is a duplicate if another job keeps that key. The kind
-  -- is passed under its original name, so that a rename changes no key. `debounce is not null` is
-  -- `will_change`: a debounce updates the job that it finds.
+  -- A unique job claims its unique key. If another job keeps that key, `duplicate_id` is that job.
+  -- The kind's name is passed as it was before any rename, so that a rename changes no key.
+  -- `debounce is not null` is the argument `will_change`: a debounce updates the job that it finds.
   if unique_by is not null then
     duplicate_id := {schema}.claim_unique_job(
       found_kind.id, coalesce(found_kind.former_names[1], kind),
@@ -106,7 +108,8 @@ begin
 
     -- Debounces: the pending job takes the latest arguments and restarts its delay, up to
     -- `debounce_max`. It gets a new idempotency key, because with the key of an earlier attempt
-    -- another system would take the new arguments for a repetition.
+    -- another system would take the new arguments for a repetition. Its deadline, `start_by`, is
+    -- replaced below. `debounce.sql` explains `debounced_by` and the three columns after it.
     update {schema}.job j
     set arguments = enqueue.arguments,
       headers = nullif(enqueue.headers, '{}'),
@@ -137,7 +140,7 @@ begin
     lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, tenant, key, false);
   end if;
 
-  -- This is drawn beforehand, because a volatile function would add a step to the insert's plan.
+  -- The key is drawn before the insert, to whose plan a volatile function would add a step.
   new_idempotency_key := gen_random_uuid();
 
   -- Inserts the job. Its lane is woken by a second statement, so that a job without a lane does not
@@ -161,7 +164,7 @@ begin
     lane_id => lane,
     place => case when found_kind.lane_on_failure is not null then enqueue.job_id end)};
 
-  -- A typical job skips all three of these with one test.
+  -- A typical job has no lane, debounce or deadline, and skips the three steps with this one test.
   if num_nonnulls(lane, debounce, expires_at, expires_after) > 0 then
     if lane is not null then
       {wake_lanes(

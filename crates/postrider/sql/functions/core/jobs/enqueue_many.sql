@@ -1,8 +1,8 @@
 -- `enqueue_many`: enqueues a batch of jobs with a few statements.
 --
--- One scan validates the batch and one statement writes it. A batch with a unique, expiring or
--- invalid job goes through `enqueue` job by job, which locks the keys in order and reports the
--- first error.
+-- A job is *plain* if it is valid, and neither unique nor expiring. If one scan finds all jobs
+-- plain, one statement writes them. Any other batch goes through `enqueue` job by job, which locks
+-- the unique keys in the batch's order and reports the first error.
 
 -- Rejects a batch element with unknown or malformed fields.
 create or replace function {schema}.check_job(job jsonb, batch_position integer) returns void
@@ -119,9 +119,13 @@ begin
     where h.headers <> 'null' and not {schema}.is_trace_only(h.headers);
   end if;
 
-  -- Looks for a kind that is not declared, or that has a job which is not *plain*: valid, and
-  -- neither unique nor expiring. Grouping by kind lets each be looked up once. `options` has the
-  -- fields without a column of their own, and `->> 0` gives the text of a JSON string.
+  -- Groups the jobs by kind, so that each kind is looked up once. `having` keeps the kinds that
+  -- rule out the single statement: those that are not declared (the subquery is null), and those
+  -- with more jobs than plain jobs. The result is true if there is no such kind.
+  --
+  -- `options` has a job's fields without a column of their own, and is null if the job is no
+  -- object. `->> 0` gives the text of a JSON string, and `offset 0` has each field extracted only
+  -- once.
   return not exists (
     select from (
       select e.job -> 'kind' as kind,
@@ -149,7 +153,7 @@ begin
             select size.bytes <= s.data_bytes_max and not size.is_expanded
             from {schema}.json_size(b.arguments) size, {schema}.setting s))
           and (b.options = '{}' or
-            -- No option has a value, except these four.
+            -- Only `run_at`, `delay`, `priority` and `max_attempts` have a value other than null.
             jsonb_strip_nulls(b.options - '{run_at,delay,priority,max_attempts}'::text[]) = '{}'
             -- Besides them, only the options of unique jobs may be present, as null.
             and b.options - '{run_at,delay,priority,max_attempts,'
@@ -201,7 +205,8 @@ begin
 
   -- Enqueues the jobs one by one if there is only one, or if any is not plain.
   if jsonb_array_length(jobs) < 2 or not {schema}.are_plain_jobs(jobs, at) then
-    -- Locks groups before unique keys, as does a transaction that has added to the group before.
+    -- Locks the groups before `enqueue` locks any unique key, to avoid a deadlock: a transaction
+    -- that has added to a group before has that group's lock first too.
     if has_groups then
       perform {schema}.lock_group(g.tenant, g.name)
       from (
@@ -244,7 +249,7 @@ begin
       {schema}.lane_of(
         s.id, s.lane_by, coalesce(e.job ->> 'tenant', ''), e.job ->> 'key', false) as lane_id
     from jsonb_array_elements(jobs) with ordinality e(job, place)
-    -- The limit skips the lookup for a job of the usual kind.
+    -- Finds each job's kind. For a job of the usual kind, `limit 1` skips the lookup in the table.
     left join lateral (
       select usual_kind.* where usual_kind.name = e.job ->> 'kind'
       union all
@@ -275,7 +280,7 @@ begin
   into ids, is_due, missing_kind_place
   from batch b;
 
-  -- A kind was deleted after the check.
+  -- A kind was deleted after the check. The error undoes the insert of the other jobs.
   if missing_kind_place is not null then
     perform {schema}.refuse_kind(jobs -> (missing_kind_place - 1) ->> 'kind', -missing_kind_place);
   end if;

@@ -1,10 +1,10 @@
 -- Discards the jobs that have not started by their deadline, `job.start_by`.
 --
--- Engines look for such jobs whether or not they handle their kind. An engine may claim one before
--- it is discarded, and then gives it back unstarted, so claims need no further condition.
+-- Every engine calls `expire_jobs`, whether or not it handles their kind. Claims do not test the
+-- deadline. An engine that claims such a job before it is discarded gives it back unstarted.
 --
--- The deadline is cleared when a run of the job ends. `attempt` could not show that the job has
--- started, because a snooze takes the count back to zero.
+-- A deadline applies only to the first start, so it is cleared when a run of the job ends. Testing
+-- `attempt` instead would not do, because a snooze takes that count back to zero.
 
 -- Sets the deadline of a job that `enqueue` has inserted or replaced: a time, or a span from when
 -- the job is due.
@@ -13,7 +13,7 @@ create or replace function {schema}.set_expiry(job_id bigint, deadline timestamp
 begin
   update {schema}.job j
   set start_by = coalesce(deadline, span + case
-    -- A tenant's move holds a job by postponing it.
+    -- A tenant's move holds a job by adding `tenant_delay` to its due time. That is undone here.
     when j.due_at > {schema}.tenant_horizon() then j.due_at - {schema}.tenant_delay()
     else greatest(j.due_at, j.created_at)
   end)
@@ -76,10 +76,10 @@ begin
     return 0;
   end if;
 
-  -- Spares the jobs that have started, and still have a deadline because a rescue or version 0.2.0
-  -- has left it. A job has started if it has a counted attempt, a step (see `unique_state`), or a
-  -- row in `job_attempt`. Such a row proves nothing for a debounced job, which may only have waited
-  -- for its predecessor.
+  -- Clears the deadline of the jobs that have in fact started. A rescue or version 0.2.0 may have
+  -- left it in place. A job has started if it has a counted attempt, a step (see `unique_state`),
+  -- or a row in `job_attempt`. Such a row proves nothing for a debounced job, which may only have
+  -- waited for its predecessor.
   update {schema}.job j
   set start_by = null
   where j.id = any(overdue) and (

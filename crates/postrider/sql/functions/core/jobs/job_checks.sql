@@ -7,7 +7,8 @@ create or replace function {schema}.is_own(name text) returns boolean
   select name in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
 $$;
 
--- Suggests declared job kinds similar to an undeclared one; see `nearest_types`.
+-- Suggests declared job kinds similar to an undeclared one. There may be thousands, so only
+-- alphabetical neighbours and some names with the same ending are compared.
 create or replace function {schema}.nearest_kinds(wanted text) returns text
   language sql stable as $$
   with kind as (
@@ -79,6 +80,7 @@ begin
     perform {schema}.check_json('arguments', arguments, batch_position);
   end if;
 
+  -- If this quick test fails or is null, `check_text` raises the error for the field at fault.
   if ((tenant = '' or {schema}.is_name(tenant, 255))
     and (key is null or {schema}.is_name(key, 1024))) is not true
   then

@@ -1,6 +1,7 @@
--- A job's context: its headers and its idempotency key.
+-- The idempotency key of a job. It is the same in every attempt, so a handler can pass it to
+-- another system, which then recognizes a repeated request.
 --
--- The part `kept_columns` takes them along when a job ends or is retried.
+-- The part `kept_columns` takes the stored key along when a job ends or is retried.
 
 -- Returns the idempotency key of a job, or null for one that a fan-out created, whose event
 -- identifies it.
@@ -11,7 +12,8 @@
 create or replace function {schema}.job_idempotency_key(
   stored uuid, origin {schema}.job_origin, id bigint, created_at timestamptz)
   returns uuid language sql stable as $$
-  -- The bytes 0x80 are the version and the variant of a custom UUID.
+  -- Makes a UUID of the hash's first 16 bytes. Setting the bytes 6 and 8 to 128 (0x80) gives it the
+  -- version 8, which is for custom UUIDs, and the standard variant.
   select coalesce(stored, case when origin <> 'fanout' then encode(
     set_byte(set_byte(substr(sha256(timestamptz_send(created_at) || int8send(id)), 1, 16), 6, 128),
       8, 128),

@@ -24,7 +24,7 @@ begin
     ({reason_of(job => j)})::text,
     case
       when j.state <> 'pending' then null
-      -- A tenant's move holds a job by postponing it.
+      -- A tenant's move holds a job by adding `tenant_delay` to its due time. That is undone here.
       when j.due_at > {schema}.tenant_horizon() then j.due_at - {schema}.tenant_delay()
       else j.due_at
     end,
@@ -61,9 +61,10 @@ begin
 end
 $$;
 
--- Cancels a pending job, or asks a running one to stop. The job must not be in a batch. The text
--- `words` becomes the error of a pending job that has none. Returns the job's previous state, and
--- the lane of a pending job. No row: the job is finished or does not exist.
+-- Cancels a pending job, or asks a running one to stop. The job must not be in a batch. `why` is
+-- stored as the reason of its end, and the text `words` as the error of a pending job that has
+-- none. Returns the job's previous state, and its lane if it was pending. Returns no row if the job
+-- is finished or does not exist.
 create or replace function {schema}.cancel_or_stop(
   job_id bigint, why {schema}.end_reason, words text, at timestamptz)
   returns table (was text, lane_id bigint) language plpgsql as $$
@@ -107,8 +108,8 @@ begin
 end
 $$;
 
--- Marks a job that has failed for good as skipped. It has the owner's rights, because no role may
--- change the history.
+-- Marks a discarded job as skipped, when an operator lets the key that it has parked go on without
+-- it. The function has the owner's rights, because no role may change the history.
 create or replace function {schema}.skip_parked_job(job_id bigint) returns void
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$

@@ -1,8 +1,10 @@
--- Unique jobs. A row of `unique_key` stands for a kind, a tenant and some arguments, and names the
--- job that has them. A new job must get that key, or else it is a *duplicate* of the job there.
+-- Unique jobs, which `enqueue` creates with `unique_by`. A row of `unique_key` stands for a kind, a
+-- tenant and some arguments, and names the job that has them. A new job is inserted only if it gets
+-- that key. If the key's job still counts, by its state and age, that job is the *duplicate*, and
+-- `enqueue` returns it instead.
 
--- Returns an unfinished job's state for unique jobs. A job with steps will not do all its work
--- again, so it counts as running.
+-- Returns an unfinished job's state, as `unique_states` sees it. A pending job that has stored
+-- steps counts as running: it will not repeat those steps, so it cannot do the work of a new job.
 create or replace function {schema}.unique_state(job_id bigint, state {schema}.job_state)
   returns text language plpgsql stable as $$
 begin
@@ -56,9 +58,9 @@ $$;
 -- if the new job got the key. Only jobs in `states` count as duplicates, and with `unique_for` only
 -- those that were enqueued within that time.
 --
--- A pending duplicate is locked, so that it runs after this transaction and sees its changes. Set
--- `will_change` if the caller will update that job: two callers upgrading a share lock would
--- deadlock.
+-- A pending duplicate is locked, so that it runs after this transaction and sees its changes. That
+-- is a share lock, unless `will_change` says that the caller will update the job. It then takes the
+-- update's lock at once, because two callers that both upgraded a share lock would deadlock.
 --
 -- A running job may lose the key to a new job, then fail and become pending again. The key
 -- therefore lists its earlier unfinished jobs, which count as duplicates too.
@@ -72,10 +74,11 @@ declare
   stored {schema}.unique_key%rowtype;
   duplicate_id bigint;
   found_state text;
-  -- Whether this transaction has locked the key's job. It is also true if `states` has 'running':
-  -- the job then counts even once it has started, and needs no lock.
+  -- Whether the key's job may be returned while it is pending: this transaction has locked it, or
+  -- needs no lock because `states` has 'running', so that the job counts even once it has started.
   was_locked boolean;
-  -- A finished job counts as a duplicate until this time, even if its history is deleted.
+  -- If finished jobs count for `unique_for`, the new job counts until this time, even once its
+  -- history is deleted. Otherwise this is null.
   lasts_until timestamptz := case when states && '{completed,discarded,cancelled}'
     then at + unique_for end;
 begin
@@ -115,7 +118,8 @@ begin
         (select {schema}.unique_state(j.id, j.state) from {schema}.job j
          where j.id = stored.job_id),
         (select h.state::text from {schema}.job_history h where h.id = stored.job_id limit 1),
-        -- Retention has deleted the history, and noted any final state other than completed.
+        -- Retention has deleted the history. It notes a final state in `ended_as`, except
+        -- 'completed', which is therefore assumed while the key is kept.
         stored.ended_as::text,
         case when stored.kept_until > at then 'completed' end)
       into found_state;
@@ -136,7 +140,8 @@ begin
       end if;
     end if;
 
-    -- Takes the key over, and lists the latest hundred of its jobs that are still unfinished.
+    -- No job counts, so the new job takes the key over. The latest hundred of the key's unfinished
+    -- jobs become its earlier jobs. If another transaction has taken it first, no row is updated.
     update {schema}.unique_key u
     set job_id = new_job, enqueued_at = at, looked_at = at, kept_until = lasts_until,
       portable_hash = claim_unique_key.portable_hash, tenant_hash = claim_unique_key.tenant_hash,

@@ -4,8 +4,9 @@
 -- A *series* is several consecutive jobs of a key that one consumer takes together. The parameter
 -- `takes_runs` says whether a claim may take series. Otherwise it takes one job of each key.
 --
--- In the arrays, the id of a key's lane stands for the key. A claim wants up to `most` jobs, and
--- accepts up to `surplus` more to avoid dividing the lane's first row. `at` is the claim's time.
+-- In arrays of keys, each key is given as the id of its lane. A claim wants up to `most` jobs, and
+-- accepts up to `surplus` more to avoid dividing the lane's first row. So with `most` 100 and
+-- `surplus` 50, a first row of 120 jobs can start whole. `at` is the claim's time.
 --
 -- The cursors must scan their index and stop early, also if the table was analyzed while it was
 -- empty. Their functions therefore turn sorting off.
@@ -63,7 +64,8 @@ begin
     first_seq := least(first_seq, head_row.event_seq);
     row_keys := {key_lanes(row => head_row)};
 
-    -- A row that has changed since the cursor's snapshot has another address.
+    -- Locks the row. That fails if somebody else has locked it, or if it has changed since the
+    -- cursor's snapshot, which gives it another address.
     perform from {schema}.job j where j.ctid = head_row.address for no key update skip locked;
     if not found then
       locked_keys := locked_keys || row_keys;
@@ -99,8 +101,9 @@ create or replace function {schema}.judge_keys(
   out busy bigint[], out clogging bigint[], out has_runs boolean)
   language plpgsql stable set plan_cache_mode = force_generic_plan as $$
 begin
-  -- The keys that have a job at the head, and another one there or running. `since` is null for a
-  -- job at the head.
+  -- The keys that have a job at the head, and another one there or running. In the union, `since`
+  -- is null for a job at the head. So `jobs` counts the key's jobs at the head, and `runs_since` is
+  -- null unless the key has a running job.
   with counted as materialized (
     select k.key, count(*) filter (where k.since is null) as jobs, min(k.since) as runs_since
     from (
@@ -118,8 +121,9 @@ begin
       -- cost to set them all apart.
       c.runs_since < at - interval '100 milliseconds'
         - (select count(runs_since) from counted) * interval '10 milliseconds'
-      -- A key floods the lane if it has more jobs here than can soon start: 16 that start singly,
-      -- or a quarter of the head beside a series that is under way.
+      -- A key floods the lane if rows wait beyond the head, and it has 16 or more jobs at the head
+      -- that cannot start soon. Without series that is so for any 16, since they start one by one.
+      -- With series, the key must be running, and have a quarter of the head's jobs.
       or has_backlog and c.jobs >= 16
         and (not takes_runs or c.runs_since is not null and c.jobs * 4 >= cardinality(keys))),
     bool_or(c.jobs > 1) is true
@@ -142,8 +146,13 @@ create or replace function {schema}.choose_by_key(
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 declare
   is_owner constant boolean := keys_away is not null;
-  -- Each job gets a *fate*: null to stay, the id of its key's lane to move there, or this value to
-  -- start. The shared lane's id serves, because no job moves there.
+  -- Each job gets a *fate*, which is one of:
+  --
+  --   null                  it stays in the shared lane
+  --   the id of its lane    it moves to its key's lane
+  --   `to_start`            it starts
+  --
+  -- `to_start` only has to differ from every key's lane, so the shared lane's id is used for it.
   to_start constant bigint := {schema}.shared_lane(subscription);
 
   running_keys bigint[];
@@ -160,14 +169,16 @@ declare
   moving_rows bigint[] := '{}';
   moving_to bigint[] := '{}';
 begin
-  -- The running jobs are read first, so that none can return to pending unseen.
+  -- The running jobs are read before the head. In the other order, a job that became pending again
+  -- between the two reads would be in neither, and a later job of its key could overtake it.
   if not is_owner then
     select array_agg(k.key_lane), array_agg(k.started_at) into running_keys, running_since
     from {schema}.running_keys_of(running) k;
   end if;
 
-  -- A claim reads at least 100 jobs to judge their keys. One for an owner judges none, and so its
-  -- head `stops_short` of exceeding `most`.
+  -- An ordinary claim reads at least 100 jobs, to have enough for judging their keys. An owner's
+  -- claim judges none, so it reads only about `most`, and passes `stops_short` (the third
+  -- argument).
   head := {schema}.lock_head(
     {schema}.shared_lane(subscription), case when is_owner then most else greatest(most, 100) end,
     is_owner, at);
@@ -184,9 +195,9 @@ begin
 
   has_rest := head.next_place is not null or head.locked_keys is not null;
 
-  -- The short way: the head is empty, or starts as it is. It can if no key is busy or leaving, no
-  -- key has a series that may not be taken, all jobs fit, and no row beyond the head is placed
-  -- before one of them.
+  -- Returns early if the head is empty, or can start as it is. It can if no key is busy or leaving,
+  -- no key has a series that may not be taken, all jobs fit, and no row beyond the head is placed
+  -- before one of them. That last test is null if there is no row beyond the head.
   if head.ids is null
     or busy is null
       and leaving = '{}'
@@ -229,7 +240,8 @@ begin
         where takes_runs) j
     ),
 
-    -- The oldest jobs start, as far as there is room.
+    -- The oldest jobs start, as far as there is room. The running count numbers the jobs that could
+    -- start, and those beyond `room` get the fate null. A job that moves needs no room.
     decided as (
       select w.row_id, w.id, w.fate = to_start as could_start,
         case
@@ -293,14 +305,14 @@ begin
 end
 $$;
 
--- Takes the first jobs of a key's locked lane, all with a seq below `before_seq`, and gives them
--- rows of their own. Returns those rows and their jobs, when the next job is due, and whether any
--- of the jobs has failed before. The owner of a stream may continue after the jobs that it is
--- running.
+-- Takes the first jobs of a key's locked lane, and gives them rows of their own. All must have a
+-- seq below `before_seq`, the first pending place of the shared lane, or null if there is none.
+-- Returns those rows and their jobs, when the next job is due, and whether any of the jobs has
+-- failed before. The owner of a stream may continue after the jobs that it is running.
 --
--- A job that has failed starts alone, which shows whose fault a further failure is. But no event
--- crashes a sink, so the jobs of a sink that a crash has interrupted start together again. These
--- have an error, but neither a counted attempt nor `unreached_since`.
+-- A job that has failed starts alone, so that a further failure is known to be its own. The
+-- exception is a sink's jobs that a crash has interrupted. No event crashes a sink, so they start
+-- together again. They are recognized by having an error, but `attempt` 0 and no `unreached_since`.
 --
 -- No job with an error starts behind a running one, because a rescue would blame the first job of
 -- the new lease.
@@ -354,15 +366,18 @@ begin
     row_ids := row_ids || locked.id;
     has_failed := has_failed or candidate.has_failed;
 
-    -- Takes at most the jobs whose seqs are below both `before_seq` and the next row's place, since
-    -- a job of another row may precede the rest. `width_bucket(x, seqs)` counts the seqs up to `x`.
+    -- Decides how many of this row's jobs to take: at least one, and at most `room`. Their seqs
+    -- must be below both `before_seq` and the next row's place, since a job of another row may
+    -- precede the rest. `width_bucket(x, seqs)` counts the seqs up to `x`, and `least` ignores
+    -- nulls.
     jobs_taken := greatest(1, least(room, coalesce(locked.batch_size, 1),
       width_bucket(least(before_seq, candidate.next_place) - 1, (locked.batch).seqs)));
     job_ids := job_ids || coalesce((locked.batch).ids[1 : jobs_taken], array[locked.id]);
 
     if jobs_taken < locked.batch_size then
-      -- The array has the jobs' labels. In a series, the jobs taken have 1 and the rest have none.
-      -- Jobs that start singly all get a row now, so that later claims need not divide it again.
+      -- Divides the row. `divide_batch` takes a label for each job, and equal labels share a row.
+      -- In a series, the jobs taken have the label 1 and the rest null. Otherwise each job's label
+      -- is its id, so that all get a row now, and later claims need not divide the batch again.
       perform {schema}.divide_batch(locked, case
         when takes_runs then array_fill(1::bigint, array[jobs_taken])
         else (locked.batch).ids

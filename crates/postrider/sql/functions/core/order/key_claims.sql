@@ -1,5 +1,10 @@
--- The claim of a batched subscription with order. `key_lanes.sql` has its terms and rules, and
--- `key_choice.sql` decides what starts in each lane.
+-- The claim of a batched subscription with order, which `queries/core/lane/claim_batches.sql`
+-- calls. Its jobs wait in one *shared lane*, except those of keys that are set apart in lanes of
+-- their own. `key_lanes.sql` has the rules, and `key_choice.sql` decides what starts in each lane.
+--
+-- A lane's *turn*, `turn_at`, is the time from which a claim may serve it. That is its
+-- `next_due_at`, or later if `served_at`, a hold or a rate says so. A lane without a `next_due_at`,
+-- or one that `is_full`, has no turn.
 
 -- Tries to take the lock under which this transaction may start jobs of a subscription, and returns
 -- whether it has it. Claims take turns, because the lock of one lane would not keep a key from
@@ -9,9 +14,10 @@ create or replace function {schema}.lock_claims(subscription integer) returns bo
   select pg_try_advisory_xact_lock(hashtextextended({schema_literal} || '.claims', subscription))
 $$;
 
--- Claims up to `most` jobs, or `surplus` more, in the lanes whose turn has come between `since` and
--- `at`. Returns their lease, and when the next claim may find more. `key_choice.sql` explains
--- `takes_runs` and `surplus`.
+-- Claims up to `most` jobs in the lanes whose turn has come between `since` and `at`, and up to
+-- `surplus` more if that keeps a batch whole. With `takes_runs`, it may take a series: several
+-- consecutive jobs of one key. Returns the jobs' lease, or null, and when the next claim may find
+-- more.
 --
 -- The owner of a stream passes `last_token`, the latest lease that it has received, and
 -- `keys_away`, the lanes of the keys of which it wants no jobs now. Both are null for any other
@@ -34,8 +40,9 @@ declare
   shared_lane constant bigint := {schema}.shared_lane(subscription);
   is_owner constant boolean := last_token is not null;
 
-  -- What the lanes of keys must wait for in the shared lane: its running keys with their starts,
-  -- and its first pending place. They are read once, if such a lane has its turn.
+  -- A job in a key's lane must wait for the running and the earlier jobs in the shared lane. So
+  -- these are read once, when the first such lane has its turn: the keys that run in the shared
+  -- lane, since when each runs, and the place of its first pending row.
   has_read_shared boolean := false;
   shared_keys bigint[];
   shared_starts timestamptz[];
@@ -57,19 +64,21 @@ declare
   lane_ids bigint[] := '{}';
 
   empty_lanes bigint[] := '{}';
-  -- The lanes that keep their turn while jobs run there.
+  -- The lanes that keep their turn while jobs run there. Any other `is_full` with one running job.
   open_lanes bigint[] := array[shared_lane];
 
   -- The next state of each lane that had its turn and is not empty. An array cannot have arrays of
-  -- different lengths, so the jobs to add to each lane's `running` are all in `listed_ids`. Those
-  -- of the nth lane come after the position `slice_ends[n]`, up to `slice_ends[n + 1]`.
+  -- different lengths, so the jobs to add to each lane's `running` are all in `listed_ids`, and
+  -- `slice_ends` divides them. With `{0,2,2,5}`, the first lane gets the jobs 1 and 2, the second
+  -- none, and the third the jobs 3 to 5.
   listed_ids bigint[] := '{}';
   served_lanes bigint[] := '{}';
   due_ats timestamptz[] := '{}';
   served_ats timestamptz[] := '{}';
   slice_ends integer[] := '{0}';
 begin
-  -- Comes back soon if another claim is under way, and later if a stream's rules forbid this one.
+  -- Comes back soon if another claim is under way. Comes back later if this is an owner that may
+  -- not start jobs now, or if it is no owner and the jobs are left to one; see `streams.sql`.
   if not {schema}.lock_claims(subscription) then
     next_turn_at := at + interval '5 milliseconds';
     return;
@@ -87,7 +96,8 @@ begin
     served_at := at;
 
     if lane.id = shared_lane then
-      -- The lane lists at most 10,000 running jobs, and a claim adds at most 2,000.
+      -- `lane.running` may list at most 10,000 jobs, and a claim adds at most 2,000. So above 8,000
+      -- nothing is chosen, and the lane is tried again later.
       if cardinality(lane.running) <= 8000 then
         select * into chosen from {schema}.choose_by_key(
           subscription, lane.running, room, surplus, takes_runs, keys_away, at);
@@ -96,7 +106,9 @@ begin
           true as has_rest into chosen;
       end if;
 
-      -- Jobs that stay get a turn when a settle frees their keys, or when those prove slow.
+      -- The lane is due again at once if more can be done. If its jobs only wait for busy keys, a
+      -- settle gives it a turn, or else it gets one in 100 ms, to see whether those keys are slow.
+      -- If it has no jobs left, `due_at` is null.
       due_at := case
         when chosen.has_more then at
         when chosen.has_rest then at + interval '100 milliseconds'
@@ -124,7 +136,8 @@ begin
         is_sink, is_owner, at);
       due_at := chosen.next_due_at;
 
-      -- An owner gets the next part of a long series while it sends the first.
+      -- The lane stays open for an owner, which then gets the next jobs of a long series while it
+      -- is still sending these.
       if is_owner and chosen.job_ids <> '{}' and not chosen.has_failed then
         open_lanes := open_lanes || lane.id;
       end if;
@@ -149,6 +162,7 @@ begin
       chosen.job_ids := '{}';
     end if;
 
+    -- A lane is empty if it has no waiting or running job, and no limit or hold of its own.
     if due_at is null and lane.running = '{}' and chosen.job_ids = '{}'
         and lane.has_no_settings then
       empty_lanes := empty_lanes || lane.id;
@@ -168,7 +182,8 @@ begin
     delete from {schema}.lane l where l.id = any(empty_lanes);
   end if;
 
-  -- Stores the next state of the other lanes. One that `is_full` gets no turn.
+  -- Stores the next state of the other lanes. `in_order` only turns on a check that `running` has
+  -- at most 16 jobs, which a series may exceed.
   if served_lanes <> '{}' then
     update {schema}.lane l
     set version = l.version + 1, in_order = false,

@@ -1,25 +1,26 @@
 -- Order by key in a batched subscription: where its jobs wait. `key_claims.sql` starts them.
 --
--- A lane for each key would cost rows for each event again. So fan-outs put all jobs into one
--- *shared lane*, in batches that may have a key many times.
+-- Batches exist to write fewer rows than there are events, and a lane for each key would undo that.
+-- So fan-outs put all jobs into one *shared lane*, in batches that may have a key many times.
 --
--- A claim reads only the head of the shared lane. A key that would clog that head is *set apart*:
--- as its jobs reach the head, they move to the *key's lane*, which is the one that it would have
--- without batches. That happens to a key which has failed, must wait, is slow or floods the lane.
--- It lasts while the key's lane has a job or is held.
+-- A claim reads only the *head* of the shared lane, which is its first pending rows. A key whose
+-- jobs would fill the head, and so delay other keys, is *set apart*: as its jobs reach the head,
+-- they move to the *key's lane*, which is the one that it would have without batches. That happens
+-- to a key which has failed, must wait, is slow or floods the lane. The key stays apart while its
+-- lane has a job or is held.
 --
--- The order of a key's jobs is that of their events, whichever lanes and rows they are in. A row's
--- place is never above the seq of its first job, so every job beyond a row has a higher seq than
--- that row's place. No job starts while:
+-- The order of a key's jobs is that of their events' seqs, whichever lanes and rows they are in.
+-- Rows are sorted by `place`, which is never above the seq of the row's first job. So no job in a
+-- row, or in the rows after it, has a seq below that row's place. No job starts while:
 --
 -- - another lease has a job of its key,
 -- - its key is set apart, if the job is in the shared lane,
 -- - a pending row of the shared lane is placed before it, if the job is in its key's lane.
 --
--- All running jobs of a stream are with its owner, which queues later jobs behind them. Running
--- jobs therefore count for none of these rules there; see `streams.sql`.
+-- A stream is an exception. All its running jobs are with its owner, which queues later jobs behind
+-- them in memory. So there, a running job keeps no other from starting; see `streams.sql`.
 
--- Returns the lanes of the keys of events, for a row that does not store them.
+-- Returns the id of the key's lane for each event, for a row of `job` whose `key_lanes` is null.
 create or replace function {schema}.key_lanes_of_events(
   subscription integer, seqs bigint[], times timestamptz[])
   returns bigint[] language plpgsql stable set plan_cache_mode = force_generic_plan as $$
@@ -60,7 +61,8 @@ begin
 end
 $$;
 
--- Returns the key's lane for the job `job_id`, which is in the row `own`.
+-- Returns the key's lane for the job `job_id`, which is in the row `own`. `nth` is the job's
+-- position in the batch. If the row is no batch, its own columns name the event.
 create or replace function {schema}.key_lane_of_job(own {schema}.job, job_id bigint) returns bigint
   language plpgsql stable as $$
 declare
@@ -72,9 +74,10 @@ begin
 end
 $$;
 
--- Returns the first job of a key, given its later job `job_id` in the row `own` of a shared lane.
--- It looks only in the key's lane and in the first row of the shared lane, so null does not prove
--- that there is no earlier job.
+-- Returns the job that `job_id` waits for, to show it to an operator: the earliest job of the same
+-- key before it. `own` is the row of the shared lane that contains `job_id`. The function looks
+-- only in the key's lane and in the first row of the shared lane, so null does not prove that there
+-- is no earlier job.
 create or replace function {schema}.first_job_of_key(own {schema}.job, job_id bigint) returns bigint
   language plpgsql stable set plan_cache_mode = force_generic_plan as $$
 declare
@@ -109,7 +112,8 @@ end
 $$;
 
 -- Moves locked, pending rows to the lanes of their keys, which `own_lanes` has for each row. Each
--- row has jobs of one key only.
+-- row has jobs of one key only. Each of these lanes is woken for when its earliest moved job is
+-- due.
 create or replace function {schema}.set_apart(row_ids bigint[], own_lanes bigint[]) returns void
   language plpgsql set plan_cache_mode = force_generic_plan as $$
 begin
@@ -169,7 +173,8 @@ begin
   perform {schema}.hold_key(new.subscription_id, new.tenant, new.key, new.held, new.held_reason,
     new.held_job_id, new.held_at, new.held_until);
 
-  -- A rescue can name only one key on the lane, but may have discarded the jobs of others too.
+  -- A rescue may have discarded the jobs of several keys, but the lane's row can name only one. So
+  -- this parks the keys of the other discarded jobs that the lane lists as running.
   perform {schema}.hold_key(h.subscription_id, h.tenant,
     coalesce((select e.key from {schema}.event_at(h.event_seq, h.event_occurred_at) e), ''),
     'parked', h.last_error, h.id)

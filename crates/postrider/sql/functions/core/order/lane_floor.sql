@@ -1,5 +1,6 @@
--- The *floor* of a shared lane is a place below which it has no row. Claims read the lane from
--- there, and so pass over the finished rows that an old snapshot keeps in the index.
+-- The *floor* of a shared lane (see `key_lanes.sql`) is a place below which it has no row. Claims
+-- read the lane from there. Otherwise each would have to step over the index entries of all
+-- finished rows that vacuum cannot remove yet, because of an old snapshot.
 --
 -- The floor must never hide a job, because that job would be overtaken. In this it differs from the
 -- `scan_bounds` of `claim_jobs.sql`, which may be wrong for a while.
@@ -7,10 +8,10 @@
 -- Whoever puts a row into the lane takes the floor's lock in share mode, and lowers the floor in
 -- the same transaction. A claim raises it only while nobody else has that lock.
 --
--- A floor is stored as ranges of places in `scan_position`, and is the lowest start among them. To
--- raise it, a claim replaces them all by one range without an upper end. To lower it, a writer adds
--- a range with only its row's place. Until there is a range without an upper end, there is no
--- floor.
+-- A floor is stored as ranges of places in `scan_position.unhandled`, and is the lowest start among
+-- them. To raise it to 5000, a claim replaces them all by `[5000,)`. To lower it to 4200, a writer
+-- adds a row with `[4200,4201)`, so that writers never update the same row. Until a claim has
+-- stored a range without an upper end, the lane has no floor.
 
 -- Returns the key of the advisory lock that protects a lane's floor.
 create or replace function {schema}.lane_floor_lock(lane bigint) returns bigint
@@ -18,7 +19,8 @@ create or replace function {schema}.lane_floor_lock(lane bigint) returns bigint
   select hashtextextended({schema_literal} || '.floor', lane)
 $$;
 
--- Returns a lane's floor, or a number below every place if it has none.
+-- Returns a lane's floor, or a number below every place if it has none. Without `group by`,
+-- `having` drops the query's only row unless one of the ranges has no upper end.
 create or replace function {schema}.lane_floor(lane bigint) returns bigint
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -38,7 +40,8 @@ create or replace function {schema}.lower_lane_floor() returns trigger
 begin
   perform pg_advisory_xact_lock_shared({schema}.lane_floor_lock(new.lane_id));
 
-  -- Above READ COMMITTED, the floor may have risen unseen, so the place is always stored.
+  -- A row at or above the floor needs nothing. But above READ COMMITTED, the floor may have risen
+  -- since the snapshot, so there the place is always stored.
   if current_setting('transaction_isolation') = 'read committed' then
     if new.place >= {schema}.lane_floor(new.lane_id) then
       return null;
@@ -84,10 +87,12 @@ create or replace function {schema}.raise_lane_floor(lane bigint, step_min bigin
 declare
   floor bigint := {schema}.lane_floor(lane);
 begin
+  -- Does nothing if the step would be too small, or if the lane is empty, which makes the test
+  -- null.
   if ({schema}.first_place(lane, floor) >= greatest(floor, 0) + step_min) is not true then
     return;
   elsif current_setting('session_replication_role') = 'replica' then
-    -- No trigger would lower the floor again.
+    -- Triggers do not fire in this mode, so `lower_lane_floor` would not lower the floor again.
     return;
   elsif not pg_try_advisory_xact_lock({schema}.lane_floor_lock(lane)) then
     return;

@@ -2,6 +2,7 @@
 -- subscription, as `subscription.lane_by` says. Writers compute its id, and never touch its row.
 
 -- Returns the id of the lane that the keys of a batched subscription share; see `key_lanes.sql`.
+-- The shift keeps it apart from the id that `lane_of` gives to the lane of a whole subscription.
 create or replace function {schema}.shared_lane(subscription_id integer) returns bigint
   language sql immutable as $$
   select subscription_id::bigint << 32
@@ -32,8 +33,8 @@ begin
 end
 $$;
 
--- Like the `lane_of` above, but never returns a shared lane. It gives the lane in which a key is
--- held, and to which a retried job goes.
+-- Like the `lane_of` above with `is_batched` false, so it never returns a shared lane. Even in a
+-- batched subscription, it is a key's own lane that is held, and that gets the key's retried jobs.
 create or replace function {schema}.lane_of(
   subscription_id integer, lane_by text, tenant text, key text) returns bigint
   language sql immutable as $$

@@ -1,19 +1,21 @@
--- A *stream* is a pipelined subscription to a sink. One session, its *owner*, runs all of its jobs,
--- and keeps the order of each key in memory. `src/engine/consume/stream.rs` explains that side.
+-- Who may run the jobs of a *stream*, which is a subscription that sends to a sink in the order of
+-- each key, with several events of a key under way at once. One session, its *owner*, runs all of
+-- its jobs, and keeps that order in memory. `src/engine/consume/stream.rs` explains that side.
 --
--- A row of `stream` names the owner. An engine with a higher `rank` may take the stream at any
--- time. Any engine may once the owner's session has ended, or the owner has released the stream by
--- setting its rank to null.
+-- A row of `stream` names the owner. Engines bid for it with a `rank`, which says how well they
+-- suit: for example, one that cannot reach the broker has the lowest. An engine with a higher rank
+-- than the owner's may take the stream at any time. Any engine may take it once the owner's session
+-- has ended, or the owner has released the stream by setting its rank to null.
 --
 -- A new owner starts nothing until the stream is *cleared*: the owner has seen that no job is
 -- running. So it waits for its predecessor's last outcomes, or for the rescue. A clearance is valid
--- only on the server in `cleared_on`, because a failover may bring back running jobs that have
--- ended.
+-- only on the server in `cleared_on`. A failover may lose the latest commits, and jobs that had
+-- ended would then be running again.
 --
 -- Whoever starts a job takes the lock of `lock_claims` first, and then reads the row of `stream`.
 --
--- The running rows of a stream's shared lane are not listed in `lane.running`, so that a healthy
--- round writes no row of `lane`.
+-- A stream's keys share one lane, as `key_lanes.sql` explains. The running rows of that lane are
+-- not listed in `lane.running`, so that a round without failures writes no row of `lane`.
 
 -- Returns whether a job of a subscription is running. It reads all leases, so it is not for claims.
 -- `is true` makes the planner find each lease's jobs by id, and not by their subscription.
@@ -42,14 +44,15 @@ begin
   insert into {schema}.stream as s (subscription_id, session_id, rank)
   select subscription, session, offered_rank
   where exists (select from {schema}.session o where o.id = session and o.ended_at is null)
-    -- A bid changes nothing if the owner, whoever it is, has the offered rank, or if another
-    -- session owns the stream with a higher one. It then must not reach `on conflict`, which would
-    -- lock the row, and so write.
+    -- Leaves out the bids that would change nothing: the owner, whoever it is, already has the
+    -- offered rank, or another session owns the stream with a higher one. If such a bid reached
+    -- `on conflict`, it would lock the row, and a row lock is a write.
     and not exists (
       select from {schema}.stream s
       where s.subscription_id = subscription
         and {has_owner(stream => s)}
         and (s.rank = offered_rank or s.rank > offered_rank and s.session_id <> session))
+  -- The owner changes its rank and keeps its clearance, or a new owner takes over without one.
   on conflict (subscription_id) do update
   set session_id = session, rank = offered_rank,
     cleared_on = case when s.session_id = session then s.cleared_on end
@@ -70,8 +73,9 @@ begin
 end
 $$;
 
--- Returns whether a subscription's jobs are left to the owner of a stream, or to its successor.
--- Forgets an owner that has gone and left nothing running. The caller holds `lock_claims`.
+-- Returns whether an ordinary claim must leave a subscription's jobs alone, because it is a stream
+-- that has an owner, or whose former owner still has running jobs. If the owner has gone and left
+-- nothing running, deletes the row of `stream` and returns false. The caller holds `lock_claims`.
 create or replace function {schema}.is_left_to_owner(subscription integer) returns boolean
   language plpgsql as $$
 begin
@@ -129,8 +133,8 @@ begin
     return null;
   end if;
 
-  -- An earlier job may be pending in the shared lane, or in its key's lane. Running jobs do not
-  -- count (`false`), because the owner has them.
+  -- No lease if an earlier job may be pending, in the shared lane or in one of these keys' lanes.
+  -- Running jobs do not count (`counts_running` is false), because the owner has them.
   if not {schema}.may_lease_stream(session, subscription, last_token)
       or {schema}.first_pending_place(lane) is not null
       or {schema}.keys_apart(subscription, key_lanes, false, at) <> '{}' then

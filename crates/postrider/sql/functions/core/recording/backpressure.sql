@@ -3,6 +3,9 @@
 -- A shared counter would make writers wait for each other, so engines measure the backlog and
 -- `record` reads the result. While no engine runs, the backlog only grows, and writers add the new
 -- events to the last measurement themselves.
+--
+-- A row of `backlog_limit` has the limit `backlog_max` of one tenant or type, the `backlog` as
+-- counted up to the event `counted_seq`, and the time `due_at` of the next measurement.
 
 -- Returns whether any engine has a live session.
 create or replace function {schema}.is_engine_running() returns boolean language plpgsql as $$
@@ -45,9 +48,16 @@ begin
     return;
   end if;
 
-  -- Adds to the known backlog ($1) the events after the last count ($2), up to `seq` ($3), whose
-  -- column `scope` has the limit's name ($5). Gives that sum, and the seq up to which it has
-  -- counted. The query is planned for each call, so that it locks no partition before the time $4.
+  -- Counts the new events of this tenant or type. Gives the new backlog, and the seq up to which it
+  -- has counted: `seq`, or the last one read if the limit of 1,000 was reached.
+  --
+  --   %I, %s  the column `tenant` or `type`, and the schema
+  --   $1      the backlog at the last count
+  --   $2, $3  the seq of the last count, and that of the event being recorded
+  --   $4      an hour before the last measurement. Older events are not read
+  --   $5      the name of the tenant or type
+  --
+  -- The query is dynamic so that it is planned for each call, and locks no partition before $4.
   execute format(
     'select $1 + count(*) filter (where e.name = $5),
        case count(*) when 1000 then max(e.seq) else $3 end
@@ -79,8 +89,9 @@ begin
     return;
   end if;
 
-  -- A limit matters if it is refusing, if the events since its last count could have filled its
-  -- backlog, or if there are 1,000 of them, which is as many as `count_new_events` reads.
+  -- Skips the limits that are far from being reached. `seq - counted_seq` is the most events that
+  -- can have been recorded since the last count. A limit is looked at if it is refusing, if so many
+  -- events could have filled its backlog, or if they are 1,000, the most that one count reads.
   for near_limit in
     select l.* from {schema}.backlog_limit l
     where (l.scope = 'type' and l.name = type or l.scope = 'tenant' and l.name = tenant)
@@ -130,11 +141,13 @@ begin
     return first_due_at is not null;
   end if;
 
-  -- The last seq that has been drawn. Later events are left to the next count.
+  -- The last seq that has been drawn, or 0 if the sequence is unused (`not is_called`). Later
+  -- events are left to the next count.
   select s.last_value - (not s.is_called)::integer into last_seq from {schema}.event_seq s;
   excused := {schema}.excuse_backlogs();
 
-  -- Each of the three scans ends at twice the highest possible limit.
+  -- The events of all backlogs: those that are owed, those whose fan-out is failing, and those with
+  -- an unfinished job. Each scan ends at 2,000,000, which is twice the highest possible limit.
   with unfinished as (
     (select o.seq, o.occurred_at
      from {schema}.owed o
@@ -143,8 +156,9 @@ begin
 
     union
 
-    -- Leaves out the events that a tenant's move holds, which are never due and not `is_behind`.
-    -- That work cannot be done, and must not stop other tenants.
+    -- An event whose `retry_at` is infinity either `is_behind` a failing event of its key, and
+    -- counts, or is held by a tenant's move. That work cannot be done, and must not stop other
+    -- tenants, so it is left out.
     (select f.seq, f.occurred_at
      from {schema}.fanout_failure f
      where f.is_behind or f.retry_at is distinct from 'infinity'
@@ -156,16 +170,17 @@ begin
     from (
       select {jobs_in_row(row => j)}
       from {schema}.job j
-      -- Replays and redeliveries must not stop business writes.
+      -- Replays and redeliveries must not stop business writes, nor must the jobs behind a replay.
       where j.origin = 'fanout'
         and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
         -- Nor must the jobs that a tenant's move holds.
         and j.due_at < (select {schema}.tenant_horizon())
-        -- Nor must suspended jobs, which may be waiting for the events of those very writes.
+        -- Nor must workflows that sleep or wait: they may be waiting for those very writes' events.
         and (j.due_at <= now() or {unfinished_step(job => j)} is null)
       order by j.id desc limit 2000000) live
   ),
 
+  -- The tenant and type of each of these events.
   described as (
     select e.tenant, e.type
     from unfinished u
@@ -174,7 +189,8 @@ begin
 
     union all
 
-    -- Older events are read in chunks, because each lookup is planned anew.
+    -- Events older than a week are read in chunks of one day and up to 2,000 seqs, because each
+    -- lookup of such events needs a new plan; see `base/event_lookup.sql`.
     select e.tenant, e.type
     from (
       select array_agg(u.seq) as seqs, min(u.occurred_at) as first, max(u.occurred_at) as last
@@ -224,6 +240,7 @@ $$;
 create or replace function {schema}.limit_backlog(scope text, name text, backlog_max integer)
   returns text language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
+  -- `nullif` makes `check_text` refuse an empty tenant too, which it otherwise accepts.
   perform {schema}.check_text(scope, nullif(name, ''), bytes_max => 255, batch_position => null);
   if backlog_max not between 1 and 1000000 then
     perform {schema}.refuse('PR002', 'backlog_max', 'backlog_max: must be between 1 and 1,000,000');
@@ -252,6 +269,7 @@ begin
 
   insert into {schema}.backlog_limit (scope, name, backlog_max)
     values (limit_backlog.scope, limit_backlog.name, limit_backlog.backlog_max);
+  -- At the time infinity every measurement is due, so this measures now.
   perform {schema}.measure_backlogs(at => 'infinity');
   return 'set';
 end

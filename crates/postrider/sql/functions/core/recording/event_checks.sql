@@ -4,7 +4,13 @@
 -- A `check_` function raises an error through `refuse`. Its `batch_position` is the position in a
 -- batch, null for a single call, or 0 for the trigger of a watched table.
 --
--- The last two arguments of the `jsonb_path_` functions pass no variables, and suppress errors.
+-- A type's JSON Schema is stored in three compiled forms, as columns of `event_type`:
+--
+--   broken  one JSON path predicate, which is true if the data violates the schema
+--   rules   the same conditions one by one, with the words for an error; null if nothing is checked
+--   texts   the rules that no JSON path can express; see `texts_fit`
+--
+-- In calls of `jsonb_path_` functions, `'{}', true` passes no variables and suppresses errors.
 
 -- Returns whether a text is a valid name: not empty, within `bytes_max`, and free of control
 -- characters. The planner inlines this function.
@@ -33,9 +39,9 @@ $$;
 
 -- Returns whether the headers are a lone `traceparent`, which is common and needs no further check.
 --
--- A `traceparent` has 55 characters. Such a value fills the `like` pattern, which leaves no room
--- for another header. One regular expression with a counted repetition would cost several times as
--- much. The planner inlines this function.
+-- A `traceparent` has 55 bytes. The `like` pattern allows exactly 55 characters between the quotes,
+-- so a value of that length leaves no room for another header. One regular expression with `{55}`
+-- would cost several times as much. The planner inlines this function.
 create or replace function {schema}.is_trace_only(headers jsonb) returns boolean
   language sql stable as $$
   select pg_column_size(headers) <= 100
@@ -56,7 +62,8 @@ begin
       null, batch_position);
   end if;
 
-  -- Stored strings take at most twice their text size, so reject early what is far over the limit.
+  -- Rejects headers that are far over the limit before the loop reads them. Strings are stored in
+  -- at most twice the bytes of their text, so half the stored size is a lower bound.
   if pg_column_size(headers) > 20000 then
     perform {schema}.refuse('PR002', 'headers',
       format('headers: take over %s bytes in total; the limit is 8192',
@@ -133,6 +140,7 @@ begin
     perform {schema}.check_undeclared(type, batch_position);
   end if;
 
+  -- If this quick test fails or is null, `check_text` raises the error for the field at fault.
   if ({schema}.is_name(subject, 1024) and {schema}.is_name(coalesce(key, subject), 1024)
       and (tenant = '' or {schema}.is_name(tenant, 255))) is not true then
     perform {schema}.check_text('subject', subject, 1024, batch_position);
@@ -150,6 +158,7 @@ begin
     perform {schema}.check_json('data', data, batch_position);
   end if;
 
+  -- For null headers the condition is null, and nothing is checked.
   if not {schema}.is_trace_only(headers) then
     perform {schema}.check_headers(headers, batch_position);
   end if;
@@ -229,9 +238,9 @@ create or replace function {schema}.texts_fit(data jsonb, texts jsonb) returns b
       end not between (rule -> 'length' ->> 0)::integer and (rule -> 'length' ->> 1)::integer)
 $$;
 
--- Returns whether the data satisfies a compiled schema: `broken` is a predicate that is true for a
--- violation, and `texts` has the rules for `texts_fit`. Written in PL/pgSQL to prevent inlining,
--- which would slow down types without a schema too.
+-- Returns whether the data satisfies a compiled schema. Only a `broken` that is true is a
+-- violation, and not one that is null or unknown. Written in PL/pgSQL to prevent inlining, which
+-- would slow down types without a schema too.
 create or replace function {schema}.data_fit(data jsonb, broken jsonpath, texts jsonb)
   returns boolean language plpgsql immutable as $$
 begin
@@ -245,9 +254,9 @@ $$;
 -- Checks an event that `record` could not insert at once. Rejects it if its type may not be
 -- recorded, or if its data violates an enforced schema. Another violation raises a warning.
 --
--- A violation from a watched table (position 0) always just warns, because the write must not fail.
--- That exemption applies only inside a trigger, so that other callers cannot use it to bypass a
--- schema.
+-- A violation from a watched table (position 0) always just warns, because the application's write
+-- must not fail. That exemption applies only inside a trigger (`pg_trigger_depth() > 0`), so that
+-- other callers cannot pass 0 to bypass a schema.
 create or replace function {schema}.check_unfit(type text, data jsonb, batch_position integer)
   returns void language plpgsql as $$
 declare
@@ -259,12 +268,14 @@ begin
     perform {schema}.check_undeclared(type, batch_position);
     return;
   elsif declared.rules is null or {schema}.data_fit(data, declared.broken, declared.texts) then
-    -- The event is valid: its type has a backlog limit, or the relay has just declared it.
+    -- The event is valid. `record` did not insert it only because its type has a backlog limit, or
+    -- was declared a moment later.
     return;
   end if;
 
-  -- Describes the first rule that the data breaks, by where it applies and what it demands. A rule
-  -- with a `length` is one for `texts_fit`. The `path` of any other is true for a violation.
+  -- Describes the first rule that the data breaks, from the rule's members `at` (where in the data,
+  -- or '' for all of it) and `must` (what it demands). A rule with a `length` is one for
+  -- `texts_fit`. Any other has a `path` that is true for a violation.
   select format('data: %s must %s',
     case rule ->> 'at' when '' then 'it' else rule ->> 'at' end, rule ->> 'must')
   into problem

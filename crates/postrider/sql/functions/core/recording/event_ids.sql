@@ -19,8 +19,9 @@ create or replace function {schema}.id_time(id text) returns timestamptz
     then to_timestamp(('x' || left(replace(id, '-', ''), 12))::bit(48)::bigint / 1000.0) end
 $$;
 
--- Rejects a caller-chosen UUIDv7 whose timestamp is not recent, because inboxes rely on it and
--- would treat the event as expired. Ids within the idempotency window are accepted, for retries.
+-- Rejects a caller-chosen UUIDv7 whose time is too old or over a day ahead. A consumer's inbox
+-- reads an event's age from its id, and would refuse the event. An id as old as the setting
+-- `idempotency_window` is accepted, so that a call can be retried.
 create or replace function {schema}.check_id_time(id uuid, batch_position integer) returns void
   language plpgsql as $$
 declare
@@ -50,8 +51,8 @@ create or replace function {schema}.content_hash(
     nullif(headers - '{traceparent,tracestate}'::text[], '{}'))::text, 'UTF8'))
 $$;
 
--- Stores a caller-chosen id and returns whether the event is new. Rejects a known id with different
--- content.
+-- Stores a caller-chosen id with the `hash` of its event's content. Returns true if the id is new,
+-- and false if it is known with the same hash. Rejects an id that is known with another hash.
 create or replace function {schema}.claim_record_key(
   id uuid, hash bytea, seq bigint, occurred_at timestamptz, batch_position integer) returns boolean
   language plpgsql set enable_seqscan = off set jit = off as $$

@@ -1,4 +1,5 @@
--- The events that Postrider records itself.
+-- The events that Postrider records itself, such as those for a discarded job, a finished group or
+-- a disabled endpoint. SQL functions call `record_own`, and the engine's statements call `notice`.
 
 -- Records an event without the checks of `record`, for callers that must not fail. Returns its id.
 create or replace function {schema}.record_own(type text, subject text, key text, tenant text,
@@ -28,7 +29,8 @@ $$;
 create or replace function {schema}.notice(type text, subject text, tenant text, data jsonb)
   returns void language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
-  -- An engine may call this function, but must not record the application's events.
+  -- An engine's role may call this function, but must not record the application's events. A null
+  -- type is refused too.
   if starts_with(type, 'postrider.') is not true then
     raise insufficient_privilege using message = 'notice records only the types postrider.*';
   end if;

@@ -1,9 +1,9 @@
--- `record_copies`: records *copies*, which are events that a command such as `postrider tail` has
--- printed, even those that `record` would refuse.
+-- `record_copies`: lets an operator record the events that a command such as `postrider tail` has
+-- printed, for example in another database. Such an event is a *copy*.
 --
--- A source of incoming webhooks may have accepted an event over `data_bytes_max`, and some types
--- are reserved or declared only by their first event. A producer must not get around these limits,
--- so only operators may call this.
+-- `record` would refuse some copies. A source of incoming webhooks may have accepted a payload over
+-- `data_bytes_max`, and some types are reserved, or declared only once their first event arrives. A
+-- producer must not get around these limits, so only operators may call this.
 
 -- Records a batch element like `record_element`, but with a payload of up to 64 MiB, the highest
 -- `data_bytes_max`. Its type may be a reserved one.
@@ -36,7 +36,8 @@ begin
     or exists (
       select from {schema}.subscription s where copied.type in (s.discard_event, s.cancel_event));
 
-  -- Checks the type and its schema, unless the type is undeclared and left to the relay.
+  -- Checks the type and its schema with `check_unfit`, unless the type is undeclared and left to
+  -- the relay. An undeclared type of endpoint events gets an error with a hint of its own.
   if not is_declared and starts_with(copied.type, 'postrider.endpoint.') then
     perform {schema}.refuse('PR001', 'type',
       format('type: %s is not declared', to_json(copied.type)),
@@ -49,6 +50,7 @@ begin
   {draw_event_seq(variable => seq)};
   occurred_at := clock_timestamp();
 
+  -- As in `record`, an id that was recorded before with the same content records nothing.
   if copied.id is null then
     copied.id := {schema}.event_id(occurred_at);
   elsif not {schema}.claim_record_key(

@@ -64,7 +64,7 @@ end
 $$;
 
 -- Returns whether a field of a batch element is missing, null, or a string that passes `is_name`.
--- The planner inlines this function.
+-- `->> 0` gives the text of a JSON string. The planner inlines this function.
 create or replace function {schema}.is_name_or_absent(field jsonb, bytes_max integer)
   returns boolean language sql immutable as $$
   select case jsonb_typeof(field)
@@ -76,8 +76,9 @@ $$;
 -- Returns whether one statement can write a batch: every event is valid, and its type is declared,
 -- has no backlog limit and accepts its data.
 --
--- An invalid event raises no error here. The caller must get the batch's first error, and an
--- earlier event may have an id that was recorded with other content, which only `record` finds.
+-- For an invalid event it returns false instead of raising the error, because the caller must get
+-- the batch's first error. That may belong to an earlier event whose id was already recorded with
+-- other content, which only `record` detects.
 create or replace function {schema}.check_events(events jsonb) returns boolean
   language plpgsql as $$
 declare
@@ -89,14 +90,20 @@ declare
   oldest timestamptz := clock_timestamp() - (select s.idempotency_window from {schema}.setting s);
   newest timestamptz := clock_timestamp() + interval '1 day';
 
-  -- Most batches have one type. If it has neither a schema nor a limit, it is looked up once.
+  -- Most batches have one type, so the first event's is looked up once. It is null here if it is
+  -- undeclared, or has a schema or a backlog limit.
   usual_type jsonb := (
     select to_jsonb(t.type) from {schema}.event_type t
     where t.type = events -> 0 ->> 'type' and t.rules is null and not t.is_limited);
 begin
-  -- The query leaves out the typical events, for which its `case` is true: `when` finds their
-  -- fields valid, and `then` their type and data. The loop checks the others in full. `->> 0` gives
-  -- the text of a JSON string, and `offset 0` has each field extracted only once.
+  -- The loop checks in full only the events that a quick test cannot accept. The test, a `case`,
+  -- is:
+  --
+  -- - null if a field is unusual or invalid (`when`), or the type is undeclared or limited (`then`)
+  -- - false if the data breaks the type's schema
+  -- - true otherwise, and the loop skips the event
+  --
+  -- `->> 0` gives the text of a JSON string, and `offset 0` has each field extracted only once.
   for event, place in
     select b.event, b.place
     from (
@@ -169,7 +176,9 @@ begin
   -- Records the events one by one if the statement below cannot write them. Also for a single
   -- event, because setting that statement up costs more than `record`.
   if jsonb_array_length(events) < 2 or not {schema}.check_events(events) then
-    -- If an event is refused, `refuse` must not take the ones before it for writes of the caller.
+    -- A refusal tells client libraries whether the transaction it aborts had written anything. If
+    -- it had not before this call, this setting keeps the batch's earlier events from counting as
+    -- such writes: the caller expects to lose them with the batch.
     if pg_current_xact_id_if_assigned() is null then
       perform set_config('postrider.is_first_write', 'on', true);
     end if;
@@ -182,7 +191,8 @@ begin
     return ids;
   end if;
 
-  -- The transaction id first, the sequence second: the relay's watermark relies on this order.
+  -- Takes a transaction id before any seq is drawn. The relay relies on this order to know which
+  -- running transactions may still commit a lower seq; see `relay_checkpoint`.
   perform pg_current_xact_id();
 
   with batch as materialized (
@@ -233,9 +243,11 @@ begin
   select array_agg(j.id), array_agg(j.place) filter (where not j.is_new) into ids, repeats
   from judged j;
 
-  -- `record` accepts a known id with the same content, and refuses it with another.
+  -- The events whose id was known have not been written. Each now goes through `record`, which does
+  -- nothing if the content is the same as before, and otherwise refuses the whole batch.
   if repeats is not null then
-    -- Makes a plain copy. A value from a table would be decompressed again for each repeat.
+    -- Appending nothing makes an uncompressed copy. If `events` came from a table, it would
+    -- otherwise be decompressed again for each repeat.
     events := events || '[]';
     perform {schema}.record_element(events -> (r.place - 1), r.place) from unnest(repeats) r(place);
   end if;
