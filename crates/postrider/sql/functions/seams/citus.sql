@@ -1,5 +1,6 @@
 -- What inner areas ask about Citus: whether it routes events, whether this database is the
--- coordinator, and which shard has a tenant.
+-- coordinator, and which shard has a tenant. With Citus, each node has its own Postrider, and a
+-- call on the coordinator is *routed* to the node that has the tenant's rows.
 
 -- Returns the *router*: the function `citus_call`, which Citus runs on the node of a tenant. The
 -- result is null until `postrider citus install` has created it.
@@ -19,12 +20,15 @@ begin
 end
 $$;
 
--- Returns the shard of a tenant, in the oldest of the tables by which calls are routed. Returns
--- null for the empty tenant if the distribution column is not a text.
+-- Returns the id of the shard that has a tenant. The tables that are colocated with the router all
+-- divide tenants alike, and the id is that in the table with the oldest shard. Returns null for the
+-- empty tenant if the distribution column is not a text.
 --
--- A tenant that is no value of that column's type raises an error. It is not caught, because Citus
--- sends each savepoint to the nodes. Citus's own `get_shard_id_for_distribution_column` would need
--- the right to read the table.
+-- A tenant that cannot be cast to that column's type raises an error. It is not caught here,
+-- because catching needs a savepoint, which Citus sends to the nodes.
+--
+-- Citus's own `get_shard_id_for_distribution_column` is not used, because it needs the right to
+-- read the table.
 create or replace function {schema}.citus_shard(tenant text) returns bigint
   language plpgsql stable strict as $$
 declare
@@ -56,7 +60,7 @@ begin
     return null;
   end if;
 
-  -- Hashes the tenant ($1) as a value of that type, with Citus's own function.
+  -- Casts the tenant ($1) to that type (%s), and hashes it with Citus's own function.
   execute format('select worker_hash($1::%s)', column_type.name) into hash using tenant;
 
   -- The `case` repeats the test of the table, so that the casts cannot run first. The bounds of
@@ -71,7 +75,9 @@ begin
 end
 $$;
 
--- Refuses a trigger that would record on another node than the one that stores the row.
+-- Refuses to watch or adopt a table if its trigger would record events on another node than the one
+-- that stores the row. That is so for a distributed table, and for any watch while events are
+-- routed.
 create or replace function {schema}.citus_check_capture(relation regclass, is_watch boolean)
   returns void language plpgsql as $$
 begin

@@ -3,8 +3,9 @@
 -- `m.job_id > 0` only repeats the predicate of the index `group_member_of_job`, so that it is used.
 
 -- Applies a job's discard or cancellation to its groups, steps and children, and records its end
--- event. This is a trigger on `job_discarded`, which has the cancelled jobs too. A row that is
--- deleted there while the job is in `job` again means a retry.
+-- event. This is a trigger on `job_discarded`, the branch of the history that has the discarded and
+-- the cancelled jobs. An insert there is such an end. A delete is a retry if the job is in `job`
+-- again, and is otherwise ignored.
 create or replace function {schema}.follow_discard() returns trigger
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -19,13 +20,14 @@ begin
     return null;
   end if;
 
-  -- Tells the job's groups how it has ended. Only a child, which has a `place`, leaves its error.
+  -- Tells the job's groups how it has ended. A member with a `place` is the child of a workflow,
+  -- and only a child's error is stored, for its parent.
   if new.origin = 'enqueue' then
     update {schema}.group_member m
     set ended_as = new.state,
       error = case
         when m.place is null then null
-        -- The parent may have got this error already.
+        -- Keeps the stored error if the group has finished, because the parent may have read it.
         when m.error is not null and (
           select g.finished_at is not null from {schema}.job_group g where g.id = m.group_id)
           then m.error
@@ -35,8 +37,9 @@ begin
     where m.job_id = new.id and m.job_id > 0;
   end if;
 
-  -- A job that was held because a run differed from its earlier runs is held no longer; see
-  -- `steps/step_record.sql`. `is true` keeps the planner from reading the index `job_step_held`.
+  -- A workflow is held while its handler asks for other steps than in its earlier runs. The end of
+  -- the job ends that hold, which is in its step without a name; see `steps/step_record.sql`.
+  -- `is true` keeps the planner from reading the index `job_step_held`.
   update {schema}.job_step s
   set hold = null, since = null
   where s.job_id = new.id and s.name = '' and (s.hold is not null) is true;
@@ -54,8 +57,11 @@ begin
     end if;
   end loop;
 
-  -- Three ends get no event. A delivery whose filter failed has never run, an erasure must not
-  -- spread the payload, and a replaced job leaves its work to the newer one.
+  -- Records the end event, except for three ends:
+  --
+  -- - a discarded delivery that has never started, as when its filter failed;
+  -- - a job that an erasure has cancelled, because the event would spread the payload;
+  -- - a job that was cancelled as replaced, because the newer job does its work.
   if (case new.state
     when 'discarded' then new.started_at is not null or new.origin = 'enqueue'
     else current_setting('postrider.erasing', true) is distinct from 'on'
@@ -84,7 +90,7 @@ begin
   set is_awaited = true
   where j.id = apply_retry.job_id and exists (select from member m where m.place is not null);
 
-  -- A retry from a chosen step decides by itself what to forget.
+  -- Lets the failed steps run again. A retry from a chosen step decides by itself what to forget.
   if current_setting('postrider.retry', true) is distinct from 'from_step'
     and exists (select from {schema}.job_step s where s.job_id = apply_retry.job_id)
   then

@@ -19,8 +19,8 @@ create or replace function {schema}.tenant_moving() returns {schema}.tenant_move
   select * from {schema}.tenant_move m where m.finished_at is null
 $$;
 
--- Returns whether `tenant` takes part in a move: it is the tenant `moving`, or is in the Citus
--- `shard` that moves.
+-- Returns whether `tenant` takes part in a move. A move concerns either the one tenant `moving`,
+-- and then `shard` is null, or all tenants in that Citus `shard`.
 create or replace function {schema}.tenant_moves(tenant text, moving text, shard bigint)
   returns boolean language plpgsql stable as $$
 begin
@@ -28,7 +28,7 @@ begin
     return tenant = moving;
   end if;
 
-  -- A tenant that is no value of the distribution column is in no shard.
+  -- A tenant that cannot be cast to the type of the distribution column is in no shard.
   begin
     return {schema}.citus_shard(tenant) is not distinct from shard;
   exception when data_exception then
@@ -64,8 +64,9 @@ $$;
 -- Claims the unique key of a job like `claim_unique_key`, and also considers the keys that a move
 -- has brought here. `identity` is the job's `unique_identity`.
 --
--- A kind has another id in each database. So a copied key is stored under a *portable* hash, made
--- from the kind's name, until a job of this database needs it.
+-- A key's hash is made from the id of its kind, which differs between databases. So a move stores a
+-- copied key under a *portable* hash, made from the kind's name. It gets this database's hash when
+-- a job here first needs it.
 create or replace function {schema}.claim_unique_job(kind_id integer, kind text, identity jsonb,
   new_job bigint, states text[], unique_for interval, at timestamptz, will_change boolean,
   tenant text)
@@ -83,14 +84,16 @@ begin
   duplicate_id := {schema}.claim_unique_key(hash, new_job, states, unique_for, at, will_change,
     portable, hashtextextended(tenant, 0));
 
-  -- While the tenant arrives, the same unique key may still be on its way from the source. So a
-  -- claim that got the key is noted, and `tenant_pass_drop_duplicates` resolves it later.
+  -- While the tenant arrives, a job with the same unique key may still be on its way from the
+  -- source. So a job that got the key here is noted in `tenant_move_claim`, and
+  -- `tenant_pass_drop_duplicates` later ends it if it proves to be a duplicate.
   if has_arrivals and ({schema}.tenant_moving()).is_target
       and {schema}.tenant_is_moving(tenant) then
     insert into {schema}.tenant_move_claim
       select new_job, portable, states, unique_for, will_change where duplicate_id is null;
 
-    -- A debounce changes the job that it has found, so that job's claim now `replaces` too.
+    -- A debounce gives new arguments to the job that it has found. If that job is noted there, its
+    -- note now says that it `replaces` the arguments of a duplicate.
     update {schema}.tenant_move_claim c set replaces = true
       where c.job_id = duplicate_id and will_change;
   end if;
@@ -135,7 +138,8 @@ declare
   m {schema}.tenant_move := {schema}.tenant_moving();
 begin
   -- Rows are on their way once the writes have switched, while held work is being released, and
-  -- while the target is in one of the passes of `moves/tenant_passes.sql`.
+  -- while the target is in a *pass*, one of the move's scans in `moves/tenant_passes.sql`. Without
+  -- a move, all fields of `m` are null, and nothing is refused.
   if (m.switched_at is not null or m.is_releasing or m.is_target and m.pass is not null)
       and (tenant is null or {schema}.tenant_moves(tenant, m.tenant, m.shard)) then
     perform {schema}.refuse('PR002', 'tenant',
@@ -152,6 +156,8 @@ create or replace function {schema}.refuse_moved_source(name text) returns void
 declare
   latest_move record;
 begin
+  -- The tenant has left if its latest move was away from here, and finished after the source was
+  -- last saved. Here a source is a sender of webhooks, and not the database of a move.
   select not m.is_target and m.finished_at > s.updated_at as has_left, m.target into latest_move
   from {schema}.source s
   join {schema}.tenant_move m on m.tenant_hash = sha256(convert_to(s.tenant, 'UTF8'))

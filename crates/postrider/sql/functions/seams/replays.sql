@@ -1,13 +1,16 @@
 -- What backpressure asks about replays.
+--
+-- A replay can put many jobs ahead of a subscription's *live* jobs, which are those of the fan-out.
+-- These then pile up although the consumer is healthy, and would make `record` refuse new events.
+-- So such jobs are *excused*: they count towards no backlog limit.
 
--- *Live* jobs are those of the fan-out. Those that pile up behind a replay are *excused*: they
--- count towards no backlog limit. Returns an object from each subscription's id to its last excused
--- job.
+-- Decides which jobs are excused, at each measurement of the backlogs. Returns an object from each
+-- subscription's id to the id of its last excused job.
 --
 -- While a replay advances, all live jobs of its subscription are excused. Otherwise the number of
 -- excused jobs can only shrink, so a consumer that stops or falls behind again causes refusals as
--- usual. A replay stores two numbers of the last call: how many replayed jobs were `unstarted`,
--- which is -1 at first, and how many live jobs were `excused`.
+-- usual. For that, a replay stores two numbers from the previous call: how many replayed jobs were
+-- `unstarted`, which is -1 before the first call, and how many live jobs were `excused`.
 create or replace function {schema}.excuse_backlogs() returns jsonb
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
@@ -22,7 +25,7 @@ begin
         -- is neither finished nor paused.
         when unstarted.jobs <> greatest(r.unstarted, 0)
           or r.is_backfill and num_nonnulls(r.finished_at, r.paused_at) = 0
-          -- This stands for all jobs, because `measure_backlogs` reads no more.
+          -- Excuses all live jobs: `measure_backlogs` reads no more than this many.
           then 2000000
         else r.excused
       end as excused
@@ -31,11 +34,12 @@ begin
     cross join lateral (
       {count_jobs(which => j.subscription_id = s.id and j.origin = 'replay' and j.attempt = 0)}
     ) unstarted
-    -- Without lanes, live jobs overtake those of any replay but a backfill.
+    -- Only a backfill, or a replay in lanes, delays live jobs. They overtake any other replay.
     where (r.is_backfill or s.lane_by is not null)
       -- A finished replay matters until it has neither unstarted nor excused jobs.
       and (r.finished_at is null or r.unstarted <> 0 or r.excused <> 0)
-    -- Of a subscription's replays, the one that excuses most comes last, and so counts.
+    -- Sorts by `excused`. If a subscription has several replays, the one that excuses most thus
+    -- comes last, and overwrites the others' entry in `last_ids`.
     order by 4
   loop
     select count(*) as jobs, max(j.id) as last_id into live

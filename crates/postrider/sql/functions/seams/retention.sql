@@ -12,8 +12,9 @@ $$;
 -- Returns a type's retention: that of the rule that names it, else the longest of the rules that
 -- match it, else the default. If `type` is itself a glob, it gets the longest retention of all.
 --
--- A group expires with the events of its type. The groups of `steps/children.sql` have two types
--- without events, which therefore get their retentions here.
+-- A group of jobs is kept as long as the events of its type. Two types of groups have no events,
+-- and get their retentions here. 'postrider.children' has a workflow's children, and is kept while
+-- the parent's step exists. The group then becomes 'postrider.orphans', and may be deleted at once.
 create or replace function {schema}.retention_of(type text) returns interval
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select coalesce(

@@ -1,7 +1,8 @@
 -- What the core calls of steps, children and groups. `job_ends.sql` has the effects of a job's end.
 
--- Returns a group, which it creates if necessary, and locks it. The group then cannot finish during
--- this transaction, unless it has finished already.
+-- Locks and returns a group of jobs, and creates it first if necessary. While this transaction adds
+-- jobs, the lock keeps the group from finishing. It may have finished before, which the caller
+-- checks.
 create or replace function {schema}.lock_group(tenant text, name text) returns {schema}.job_group
   language plpgsql set enable_seqscan = off set jit = off as $$
 declare
@@ -55,7 +56,7 @@ begin
 end
 $$;
 
--- Cancels the children of the step `w`, unless they are detached.
+-- Cancels the child jobs that a workflow has started in the step `w`. Detached children go on.
 create or replace function {schema}.cancel_children(w {schema}.job_step) returns void
   language plpgsql as $$
 declare
@@ -79,7 +80,8 @@ begin
 end
 $$;
 
--- Returns when retention first looks at a step that is stored at the time `at`.
+-- Returns the `check_at` of a step that is stored at the time `at`: when retention first checks
+-- whether the step can be deleted.
 create or replace function {schema}.next_step_check(at timestamptz) returns timestamptz
   language plpgsql stable as $$
 begin

@@ -1,7 +1,11 @@
--- What timers call of moves: since when this database is responsible for a tenant's rows.
+-- What timers ask about moves: since when this database is responsible for a tenant's rows. A
+-- timer's job that fell due before then was another database's to run, and must not run here again.
 
--- Returns when a tenant's work came from another database. That is `infinity` while it moves and
--- after it has left, and `-infinity` if it has never moved.
+-- Returns when a tenant's work came from another database, according to its latest move:
+--
+--   the end of that move  if it has brought the tenant here
+--   `infinity`            if it is unfinished, or has taken the tenant away
+--   `-infinity`           if the tenant has never moved
 create or replace function {schema}.tenant_arrival(tenant text) returns timestamptz
   language plpgsql stable as $$
 begin
