@@ -111,12 +111,14 @@ impl Answers {
 
     /// Reports that the destination of the event at `index` is unreachable, such as a missing
     /// queue. The event is retried with backoff for five days, without consuming attempts.
+    /// It then fails permanently.
     pub fn unreachable(&self, index: usize, error: impl Into<String>) {
         self.report(index, Answer::Unreachable { error: error.into(), is_outage: false });
     }
 
     /// Reports an outage for every event that has no result yet: the destination is down or accepts
     /// nothing. The events are retried within a minute, for five days, without consuming attempts.
+    /// They then fail permanently.
     pub fn unreachable_all(&self, error: impl Into<String>) {
         self.report_all(&Answer::Unreachable { error: error.into(), is_outage: true });
     }
