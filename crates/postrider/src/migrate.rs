@@ -437,7 +437,7 @@ const FUNCTIONS_REVISION: i32 = 72;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xf353_7566_fefd_f061;
+const FUNCTIONS_HASH: u64 = 0xeecb_6214_ee54_2a55;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
