@@ -7,6 +7,10 @@
 //!
 //! A count falls only if the topic was deleted and created again. A broker that lags behind also
 //! reports a lower one, so it counts only if a later producer confirms it.
+//!
+//! `destinations.rs` predicts a record's partition too, to refuse a record whose partition has a
+//! fault. It calls [`partition_of`] for a record with a key, and assumes that any other goes to a
+//! partition with a leader. A change to the choice here needs the same change there.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicI32, Ordering};
