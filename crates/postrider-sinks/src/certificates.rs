@@ -14,8 +14,7 @@ pub(crate) const CA_FILE: Setting = Setting::optional(
     "A file of certificates to trust in addition to the default CAs, on the sending machine.",
 );
 
-/// The setting `ca_file_only`. It has no default, because forms would store it and older releases
-/// reject unknown settings.
+/// The setting `ca_file_only`.
 pub(crate) const CA_FILE_ONLY: Setting = Setting::optional(
     "ca_file_only",
     SettingKind::Flag,

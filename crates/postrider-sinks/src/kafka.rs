@@ -59,8 +59,6 @@ const MECHANISM: Setting = Setting::with_default(
     "PLAIN",
     "How to log in: with the user in the URL, with an OAuth token, or with AWS credentials.",
 );
-/// This and [`TIMEOUT_MS`] have no default, because forms would store it and older releases reject
-/// unknown settings.
 const PASSWORD: Setting = Setting::optional(
     "password",
     SettingKind::Secret,

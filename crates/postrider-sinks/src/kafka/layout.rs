@@ -9,7 +9,6 @@ use rdkafka::message::{Header, Headers as _, OwnedHeaders};
 use super::debezium::Converters;
 use super::record_key::RecordKey;
 
-/// It has no default, because forms would store that and older releases reject unknown settings.
 pub(super) const TOMBSTONES: Setting = Setting::optional(
     "tombstones",
     SettingKind::Flag,

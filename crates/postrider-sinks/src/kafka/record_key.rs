@@ -4,7 +4,6 @@ use std::borrow::Cow;
 
 use postrider_core::{Escape, Event, Invalid, Setting, SettingKind, Settings, Template};
 
-/// It has no default, because forms would store that and older releases reject unknown settings.
 pub(super) const SETTING: Setting = Setting::optional(
     "record_key",
     SettingKind::Template,
