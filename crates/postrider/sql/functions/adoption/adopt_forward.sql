@@ -126,9 +126,9 @@ declare
   e {schema}.adoption_row := {schema}.adopt_decode(origin, fields, clock_timestamp());
   outcome text;
 begin
-  -- The row is recorded at once, unless it must wait behind a stored row with its key. It comes
-  -- after all stored rows, so its position is given as the last possible: `is_new`, with the
-  -- largest bigint as its id.
+  -- In the mode 'forward', a valid row is recorded at once, unless it must wait behind a stored row
+  -- with its key. It comes after all stored rows, so its position is given as the last possible:
+  -- `is_new`, with the largest bigint as its id.
   if mode = 'forward' and e.problem is null
       and not {schema}.adopt_is_behind(adoption_id, true, 9223372036854775807, e) then
     outcome := {schema}.adopt_record(adoption_id, e, fields ->> 'id');

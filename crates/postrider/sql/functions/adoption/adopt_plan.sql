@@ -77,9 +77,10 @@ begin
         is distinct from (mapping -> 'unsent', mapping -> 'only') then
     a.phase := 'copying';
   elsif a.phase = 'forwarding' and a.mapping <> mapping then
-    -- A new row waits behind any row with its key that was *set aside* as invalid. But those rows
-    -- have their keys from the old mapping, or none, so new rows could overtake them. In this phase
-    -- all new rows wait, until the stored ones have been decoded again.
+    -- A new row whose type has an ordered subscription waits behind any row with its key that was
+    -- *set aside* as invalid. But those rows have their keys from the old mapping, or none, so new
+    -- rows could overtake them. In the phase 'draining', all new rows wait until the stored ones
+    -- have been decoded again.
     a.phase := 'draining';
   end if;
 

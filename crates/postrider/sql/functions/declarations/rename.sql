@@ -2,8 +2,8 @@
 --
 -- Jobs, lanes and routes refer to a subscription by its id, so a rename does not touch them. A
 -- former name remains a name of its subscription, because older code still declares, enqueues and
--- pulls under it. Keys that contain the name, such as idempotency keys, are always made from the
--- original name, so a rename does not change them either.
+-- pulls under it. Keys that contain the name, such as idempotency keys and portable unique keys,
+-- are always made from the original name, so a rename does not change them either.
 
 -- A trigger on `subscription`. Refuses a new subscription under the former name of another, because
 -- each event would then be delivered twice.

@@ -3,11 +3,10 @@
 -- *finishing* while it waits for those jobs. A *backfill* is the replay that gives a new
 -- subscription the past events.
 --
--- Engines call `advance_replay`, at the end of this file, in a loop. Each call counts or sends one
--- *chunk*, which is the events in the next range of seqs. A chunk commits together with the
--- replay's position, so any process can run the next one, and a crash neither skips nor repeats an
--- event. The other functions get the replay as `r`, and those that change it return it without
--- storing it.
+-- Engines call `advance_replay` in a loop. Each call counts or sends at most one *chunk*, which is
+-- the events in the next range of seqs. A chunk commits together with the replay's position, so any
+-- process can run the next one, and a crash neither skips nor repeats an event. The other functions
+-- get the replay as `r`, and those that change it return it without storing it.
 --
 -- A row of `replay` has:
 --
@@ -70,8 +69,9 @@ begin
 end
 $$;
 
--- Returns the seq at which the next chunk ends. A chunk spans `size` seqs from the next event on,
--- however long the gap before that event. It enters at most seven new days, since each costs locks.
+-- Returns the seq at which the next chunk ends. A chunk spans up to `size` seqs from the next event
+-- on, however long the gap before that event. It enters at most seven new days, since each costs
+-- locks.
 create or replace function {schema}.replay_batch_end(r {schema}.replay) returns bigint
   language plpgsql stable
   set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$

@@ -135,7 +135,7 @@ create or replace function {schema}.end_run(
 begin
   -- Counts the attempts to forgive. `attempts_before` counts those that were forgiven earlier,
   -- which are subtracted. In attempt 5, with 1 forgiven earlier, 'all' forgives 4 and 'earlier'
-  -- forgives 3. `attempt` itself never falls, so the job gets that many `extra_attempts` instead.
+  -- forgives 3. Forgiving leaves `attempt` as it is, and gives the job that many `extra_attempts`.
   select case
       when forgives in ('all', 'earlier')
         or (forgives = 'if_progress' and {made_progress(job => j)})

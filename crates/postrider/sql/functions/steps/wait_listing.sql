@@ -294,9 +294,9 @@ begin
       delete from {schema}.wait_feed d where d.id = feed.id
     )
 
-    -- Collects every hash that a wait for these events may have (see `wait_hash`). A wait for one
-    -- type has the event's own hash. A wait for several types or with a filter has `*` as the type,
-    -- and also as the tenant if it accepts events without one.
+    -- Collects every hash that a wait for these events may have (see `wait_hash`). A wait without a
+    -- `selection` has the event's own hash. A wait with one has `*` as the type, and also as the
+    -- tenant if it accepts events without one.
     select hashes
         || array_agg(a.hash)
         || array_agg({schema}.subject_hash(a.tenant, '*', a.subject))

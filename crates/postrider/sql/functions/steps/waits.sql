@@ -349,8 +349,8 @@ begin
     where j.id = w.job_id and j.state = 'pending' and judged.verdict = 'over'
     for no key update skip locked;
 
-  -- The job cannot be woken now, and the wait gets another wake-up, in three cases. The wait is
-  -- undecided, or its job is running or locked.
+  -- Each of these three conditions gives the wait another wake-up instead. The first means that the
+  -- wait is undecided, or that its job is running or locked.
   if not found
     -- Another wait of the job has got the event meanwhile.
     or {schema}.has_had_event(w.job_id, (judged.event).seq)

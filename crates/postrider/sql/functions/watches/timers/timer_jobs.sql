@@ -341,8 +341,8 @@ declare
   kept timestamptz := {schema}.timer_kept_until(row_time, due);
   new_idempotency_key uuid;
 begin
-  -- The job must be the row's only one (no `earlier_job_ids`), be pending and untried, have the
-  -- row's key and tenant, and have no step.
+  -- The job must be the row's only one (no `earlier_job_ids`), be pending, have the row's key and
+  -- tenant, and have no step. It must have used no attempt, but a snooze uses none.
   select j.id, j.xmin, j.headers ->> 'postrider-timer' as time into seen
     from {schema}.job j
     where j.id = (

@@ -258,8 +258,8 @@ begin
     from {schema}.snapshot_key(relation) k;
 
   -- The subquery in `coalesce` looks up the job's row. If there is none, it is null, and the job is
-  -- an orphan. If the row exists, the job is an orphan only if it is untried and the row's unique
-  -- key names only other jobs.
+  -- an orphan. If the row exists, the job is an orphan only if it has used no attempt and the row's
+  -- unique key names only other jobs.
   --
   -- %1 is Postrider's schema, %2 the table, %3 the condition that finds the row of the job `j`, and
   -- %4 the texts of that row's key. $1 is `ids`, and $2 has the labels of the key's columns.

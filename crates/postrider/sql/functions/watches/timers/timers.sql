@@ -135,9 +135,9 @@ begin
 end
 $$;
 
--- Starts a timer's snapshot, or starts it over by clearing its `definition`. The snapshot will give
--- jobs to the rows whose time or due time had not passed by `since`. So `now()` asks for the
--- future, and `-infinity` for all of the past too. A stored bound that is earlier stays.
+-- Starts a timer's snapshot, or starts it over by clearing its `definition`. The rows whose time or
+-- due time had not passed by `since` are then owed a job, as are those that were owed one before.
+-- `-infinity` thus asks for the past too, except for the times that count as forgotten.
 -- `timer_rows.sql` explains the columns.
 create or replace function {schema}.timer_restart(watch_id integer, since timestamptz) returns void
   language sql as $$
