@@ -1,6 +1,7 @@
 -- A move takes a tenant from its *source* database to a *target*. From the *switch* on, the source
 -- refuses the tenant's new work, and the tenant's rows are copied. This file holds the tenant's new
--- work in both databases meanwhile, so that none overtakes older work.
+-- work, so that none overtakes older work: in the source until the switch, and in the target until
+-- the move ends.
 --
 -- A held event has no owed row, but a row in `fanout_failure` that is never due for a retry. A
 -- held job is due `tenant_delay()` later, which is a thousand years, so any job that is due after

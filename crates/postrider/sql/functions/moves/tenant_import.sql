@@ -48,10 +48,10 @@ begin
 end
 $$;
 
--- Imports an endpoint, and returns its new id. An endpoint that a plan file declares exists here
--- already, but without its secrets, its state and what the tenant has entered. The copy then
--- overwrites that row. `planned` in the copy is the file and name of such an endpoint, and
--- otherwise null.
+-- Imports an endpoint, and returns its new id. An endpoint that a plan file declares may exist here
+-- already, but without the source's secrets and state, and what the tenant has entered there. The
+-- copy then overwrites that row. `planned` in the copy is the file and name of such an endpoint,
+-- and otherwise null.
 --
 -- Encrypted headers and secrets are bound to their ids. They are noted in `tenant_move_row`, and
 -- the caller encrypts them again for their new ids.

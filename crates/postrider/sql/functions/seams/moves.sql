@@ -138,8 +138,8 @@ declare
   m {schema}.tenant_move := {schema}.tenant_moving();
 begin
   -- Rows are on their way once the writes have switched, while held work is being released, and
-  -- while the target is in a *pass*, one of the move's scans in `moves/tenant_passes.sql`. Without
-  -- a move, all fields of `m` are null, and nothing is refused.
+  -- in the target once the copy has begun, which sets `pass`. Without a move, all fields of `m` are
+  -- null, and nothing is refused.
   if (m.switched_at is not null or m.is_releasing or m.is_target and m.pass is not null)
       and (tenant is null or {schema}.tenant_moves(tenant, m.tenant, m.shard)) then
     perform {schema}.refuse('PR002', 'tenant',

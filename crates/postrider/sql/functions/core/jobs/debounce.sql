@@ -1,6 +1,6 @@
 -- Keeps a debounced job from overlapping its *predecessors*, the earlier jobs of its unique key. A
--- debounce replaces only a pending job. If the earlier job is running, `enqueue` inserts a second
--- one, which could otherwise run beside it, or before its retry.
+-- debounce replaces only a pending job. If the earlier job is running, `enqueue` by default inserts
+-- a second one, which could otherwise run beside it, or before its retry.
 --
 -- A job is claimed as usual, and an engine with the switch `strict` then calls `await_predecessors`
 -- before the handler. While there is a predecessor, the job is *put off*: it becomes pending again.

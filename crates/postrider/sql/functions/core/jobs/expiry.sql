@@ -1,7 +1,7 @@
 -- Discards the jobs that have not started by their deadline, `job.start_by`.
 --
--- Every engine calls `expire_jobs`, whether or not it handles their kind. Claims do not test the
--- deadline. An engine that claims such a job before it is discarded gives it back unstarted.
+-- Engines that run a relay call `expire_jobs`, for jobs of all kinds. Claims do not skip such a
+-- job: an engine that claims one before it is discarded gives it back unstarted.
 --
 -- A deadline applies only to the first start, so it is cleared when a run of the job ends. Testing
 -- `attempt` instead would not do, because a snooze takes that count back to zero.

@@ -1,5 +1,6 @@
--- The idempotency key of a job. It is the same in every attempt, so a handler can pass it to
--- another system, which then recognizes a repeated request.
+-- The idempotency key of a job. A handler can pass it to another system, which then recognizes a
+-- repeated request. A retry keeps the key, but a debounce or a timer that changes the job can give
+-- it a new one.
 --
 -- The part `kept_columns` takes the stored key along when a job ends or is retried.
 

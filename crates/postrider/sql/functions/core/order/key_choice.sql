@@ -148,9 +148,9 @@ declare
   is_owner constant boolean := keys_away is not null;
   -- Each job gets a *fate*, which is one of:
   --
-  --   null                  it stays in the shared lane
-  --   the id of its lane    it moves to its key's lane
-  --   `to_start`            it starts
+  --   null                      it stays in the shared lane
+  --   the id of its key's lane  it moves there
+  --   `to_start`                it starts
   --
   -- `to_start` only has to differ from every key's lane, so the shared lane's id is used for it.
   to_start constant bigint := {schema}.shared_lane(subscription);

@@ -162,7 +162,7 @@ begin
       chosen.job_ids := '{}';
     end if;
 
-    -- A lane is empty if it has no waiting or running job, and no limit or hold of its own.
+    -- A lane is empty if it has no waiting job, lists no running one, and has no limit or hold.
     if due_at is null and lane.running = '{}' and chosen.job_ids = '{}'
         and lane.has_no_settings then
       empty_lanes := empty_lanes || lane.id;

@@ -18,7 +18,7 @@
 -- - a pending row of the shared lane is placed before it, if the job is in its key's lane.
 --
 -- A stream is an exception. All its running jobs are with its owner, which queues later jobs behind
--- them in memory. So there, a running job keeps no other from starting; see `streams.sql`.
+-- them in memory. So there, running jobs count for none of these rules; see `streams.sql`.
 
 -- Returns the id of the key's lane for each event, for a row of `job` whose `key_lanes` is null.
 create or replace function {schema}.key_lanes_of_events(

@@ -96,12 +96,9 @@ declare
     select to_jsonb(t.type) from {schema}.event_type t
     where t.type = events -> 0 ->> 'type' and t.rules is null and not t.is_limited);
 begin
-  -- The loop checks in full only the events that a quick test cannot accept. The test, a `case`,
-  -- is:
-  --
-  -- - null if a field is unusual or invalid (`when`), or the type is undeclared or limited (`then`)
-  -- - false if the data breaks the type's schema
-  -- - true otherwise, and the loop skips the event
+  -- The loop checks in full only the events that a quick test cannot accept. That test, the `case`,
+  -- is true if the fields are usual and valid (`when`), and the type is declared, has no backlog
+  -- limit and accepts the data (`then`). Otherwise it is false or null.
   --
   -- `->> 0` gives the text of a JSON string, and `offset 0` has each field extracted only once.
   for event, place in
