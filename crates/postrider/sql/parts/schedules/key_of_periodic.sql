@@ -1,5 +1,6 @@
--- The key of the jobs that a periodic job enqueues, which is its name. A periodic job that was
--- renamed with its kind keeps the first name, so that its jobs stay in their lane.
+-- The key of the jobs that a periodic job enqueues, which is the periodic job's name. If it has the
+-- name of its kind, and that kind was renamed, the key is the kind's first name. A rename therefore
+-- leaves its jobs in their lane.
 --
 -- Takes:
 --   {periodic}  the alias of a row of `periodic`

@@ -1,8 +1,11 @@
--- The periodic jobs whose next tick has come, the longest due first, and the time.
+-- Lists up to 100 periodic jobs whose next tick has come, the longest due first. `now` is the
+-- database's time.
 --
 -- Parameters:
---   :overdue_max_us  bigint  how far back to look, or null for no limit. That also reads the index
---                            entries of all past ticks that an old snapshot keeps.
+--   :overdue_max_us  bigint  leaves out those that have been due for longer, or null for no limit
+--
+-- The limit keeps the frequent scans short: without it, a scan also reads the index entries of all
+-- past ticks that an old snapshot keeps. An engine passes null from time to time.
 --
 -- Index: periodic_due. No row: none is due.
 select p.id, p.name, p.cron, p.time_zone, p.catch_up, p.catch_up_max, p.next_due_at,

@@ -16,8 +16,9 @@ with due as materialized (
   where p.id = :id
     and p.next_due_at = :expected_due_at
     and p.paused_at is null
-    -- If the lock has waited for a rename, `p` is the new row and `was` the one in the snapshot.
-    -- The snapshot does not know the kind's new name, so the result is `taken`.
+    -- Detects a rename of the kind that committed while this statement waited for the lock. `p` is
+    -- then the new row, and `was` the one in the snapshot. The snapshot does not know the kind's
+    -- new name, so the ticks would be skipped as `no_kind`. This makes the result `taken` instead.
     and p.kind = (select was.kind from {schema}.periodic was where was.id = :id)
   for no key update
 ),

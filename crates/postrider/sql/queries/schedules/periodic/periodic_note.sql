@@ -12,7 +12,7 @@ cross join lateral (
 where p.id = q.id
   and q.last_state is null
   and q.last_job_id is not null
-  -- `q` is the row in the snapshot. `p`, the same row, may have changed while the update waited for
-  -- its lock.
+  -- `q` is the row in the snapshot. `p`, the same row, may have got a newer job while the update
+  -- waited for its lock, and must not get the result of the older one.
   and p.last_state is null
   and p.last_job_id = q.last_job_id

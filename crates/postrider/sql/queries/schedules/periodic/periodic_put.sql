@@ -14,8 +14,12 @@
 --   :version       integer      the declaration's version
 --   :next_due_at   timestamptz  the next tick
 --
--- Always one row: the declaration's version that was stored before, whether the kind is declared,
--- whether anything changed, and the size and size limit of the arguments.
+-- Always one row:
+--   stood_at             the declaration's version that was stored before, or null if it is new
+--   kind_is_known        whether the kind is declared; if not, nothing is stored
+--   changed              whether a row was inserted or updated
+--   arguments_bytes      the size of the arguments
+--   arguments_bytes_max  the limit of that size
 with given as materialized (
   -- Measures the arguments as `enqueue` does, with all digits of numbers written out.
   select octet_length(:arguments::text) as bytes, s.data_bytes_max as bytes_max

@@ -1,4 +1,4 @@
--- Deletes a schedule, as its application would.
+-- Deletes a schedule, as its application would. A row without a `cron` is already deleted.
 --
 -- Parameters:
 --   :id  bigint

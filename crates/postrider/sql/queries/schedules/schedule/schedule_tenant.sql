@@ -1,4 +1,4 @@
--- Reads the tenant of a schedule.
+-- Reads the tenant of a schedule. A row without a `cron` is a deleted schedule.
 --
 -- Parameters:
 --   :id  bigint

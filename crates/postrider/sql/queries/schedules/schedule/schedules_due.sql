@@ -1,5 +1,6 @@
--- The schedules at which an engine must look, the longest due first, and the time. Those that a
--- transaction is changing are skipped, so that they keep no others waiting.
+-- Lists the schedules that are due, the longest due first, so that an engine can compute their
+-- ticks for `schedules_fire`. Those that a transaction is changing are skipped, so that they keep
+-- no others waiting. `bytes` is the stored size of the arguments, and `now` the database's time.
 --
 -- Parameters:
 --   :rows_max  bigint

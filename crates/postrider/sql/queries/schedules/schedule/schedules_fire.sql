@@ -3,5 +3,5 @@
 -- Parameters:
 --   :plans  jsonb  as `fire_schedules` describes them
 --
--- Always one row.
+-- Always one row: how many schedules have `advanced`, and how many jobs they have `enqueued`.
 select f.advanced, f.enqueued from {schema}.fire_schedules(:plans, {now}) f
