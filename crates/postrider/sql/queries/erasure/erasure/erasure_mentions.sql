@@ -1,5 +1,6 @@
--- Searches the next chunk of rows for a customer's names; see `erase_mentions.sql`. The
--- function locks all partitions of these tables, which are named here for `store/admission.rs`:
+-- Searches the next chunk of rows for *mentions* of an erased customer, such as the subject in
+-- somebody else's event; see `erase_mentions.sql`. The function locks all partitions of these
+-- tables, which are named here for `store/admission.rs`:
 -- {schema}.event, {schema}.job_history, {schema}.job_attempt
 --
 -- Parameters:
@@ -10,6 +11,7 @@
 --   :all_tenants  boolean
 --   :cursor       bigint[]  the table and the position in it at which the search continues
 --
--- Always one row.
+-- Always one row: the `mentions` that were found, and as `place` the `:cursor` of the next call.
+-- `place` is null at the end, and once there are mentions.
 select *
 from {schema}.erasure_mentions(:tenant, :subject, :payload::jsonb, :deletes, :all_tenants, :cursor)

@@ -1,4 +1,6 @@
--- Whether a selection has a name that the search for mentions can use.
+-- Tells whether `erasure_mentions` has a name to search for. The parameters say whose data is
+-- erased. A name is the subject, the payload's value if it has only one, or a tenant that is
+-- deleted. Numbers and names under four characters do not count.
 --
 -- Parameters:
 --   :tenant   text

@@ -15,7 +15,11 @@
 --   :counts       jsonb     the totals of the previous chunks
 --   :all_tenants  boolean
 --
--- Always one row.
+-- Always one row:
+--   place, counts  the `:cursor` and `:counts` of the next call
+--   is_done        whether this was the last chunk
+--   waits_for      what kept the chunk from running, so that the caller pauses; or null
+--   receipt        the id of the erasure's entry in the audit log, once a real erasure is done
 select *
 from {schema}.erase(
   :tenant, :subject, :payload::jsonb, :deletes, :dry_run, :reference, :actor, :via, :cursor,
