@@ -1,6 +1,9 @@
--- Gives a subscription a former name that it never had in this database, unless some subscription
--- has or had that name. Idempotency keys are made from the first of `former_names`, so a new list
--- starts with the current name. The caller holds the routing lock.
+-- Lets a former name stand for a subscription that this database created under its new name, and so
+-- has never renamed. Does nothing if a subscription that is not deleted has or had the former name.
+-- The caller holds the routing lock.
+--
+-- Idempotency keys are made from the first of `former_names`. A new list therefore starts with the
+-- current name, which keeps the keys as they are.
 --
 -- Parameters:
 --   :name    text  current or former
