@@ -4,6 +4,7 @@
 --   :id        integer  of the timer
 --   :rows_max  integer
 --
--- Always one row, whose `rows` is null if the table cannot be read.
+-- Always one row, whose `rows` is null if the table cannot be read. The function `timer_compare` in
+-- `timer_rows.sql` describes the columns.
 select c.rows, c.is_whole, c.missing, c.overdue, c.outdated, c.orphaned, c.examples, c.has_memory
 from {schema}.timer_compare(:id, :rows_max) c

@@ -6,7 +6,7 @@
 --   :table       text
 --   :event_type  text
 --
--- Always one row.
+-- Always one row, whose `progress` has a `finished_at` after the last piece.
 select to_jsonb(p) as progress,
   case when p.finished_at is null then set_config('synchronous_commit', 'off', true) end
 from {schema}.snapshot_piece(:table::text::regclass, :event_type) p
