@@ -1,11 +1,12 @@
--- Finds expired events and fan-out records in the default partitions that are no longer pinned: not
--- owed or failing, and without an unfinished or retryable job.
+-- Finds the expired events in the default partition that are no longer pinned and that no replay
+-- needs. Also finds the fan-out records there whose event is gone. `event_kept_forget` deletes
+-- both.
 --
 -- Parameters:
 --   :rows_max  bigint  the most events, and the most fan-out records
 --
--- One row, with nulls if none is found. The default partitions are small, but unless they are empty
--- this reads all of job and job_discarded.
+-- Always one row: the `seqs` and `times` of the events, or nulls if nothing is found. The default
+-- partitions are small, but unless they are empty this reads all of job and job_discarded.
 with
 -- The expired events that nothing pins. Their own retention is looked up only if rules exist that
 -- make it differ by type.

@@ -6,6 +6,9 @@
 --   :scan_bound  timestamptz  the `bound` that the last chunk returned, or null for the first
 --
 -- Indexes: job_group_finished_by_type, one range for each type; a_job_joins_a_group_once.
+--
+-- Always one row. The caller runs this again if `looked_at` reaches `:rows_max`. `bound` is the
+-- earliest `finished_at` in this chunk, so the next scan skips the index entries of earlier chunks.
 with recursive types(type) as (
   -- Lists the types of finished groups, by skipping from type to type in the index. Reads it
   -- backwards, because each type's range begins with the entries of deleted groups. An erased group

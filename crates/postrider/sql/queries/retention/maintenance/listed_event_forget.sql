@@ -6,8 +6,11 @@
 --   :scan_bound  timestamptz  the `bound` that the last chunk returned, or null for the first
 --
 -- Index: listed_event_age.
+--
+-- Always one row. The caller runs this again if `looked_at` reaches `:rows_max`. `bound` is the
+-- earliest `occurred_at` in this chunk, so the next scan skips the index entries of earlier chunks.
 with
--- A type stays while any queued event or wake-up of a wait is unprocessed.
+-- No type is deleted while any feed or wake-up of a wait is unprocessed.
 deleted_types as (
   delete from {schema}.awaited_type t
   where t.kept_until < now()

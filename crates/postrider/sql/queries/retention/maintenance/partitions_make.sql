@@ -4,6 +4,6 @@
 -- Parameters:
 --   :days_ahead  integer
 --
--- One row: 0 when there is nothing more to do.
+-- Always one row. The caller repeats the statement until `made` is 0.
 select {schema}.make_partitions(
   clock_timestamp() + :clock_shift * interval '1 microsecond', :days_ahead) as made

@@ -14,7 +14,7 @@ of_type as materialized (
 ),
 
 -- The days whose inventory shows that no type has expired, no event is pinned, and no copy is being
--- made. `retention_rules.sql` explains inventories.
+-- made. A day's *inventory* counts its events by type; see `retention_rules.sql`.
 unexpired as materialized (
   select i.day
   from {schema}.day_inventory i

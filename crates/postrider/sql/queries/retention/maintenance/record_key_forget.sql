@@ -5,6 +5,9 @@
 --   :scan_bound  timestamptz  the `bound` that the last chunk returned, or null for the first
 --
 -- Indexes: record_key_age, record_key_pkey.
+--
+-- Always one row. The caller runs this again if `looked_at` reaches `:rows_max`. `bound` is the
+-- earliest `occurred_at` in this chunk, so the next scan skips the index entries of earlier chunks.
 with deleted as (
   delete from {schema}.record_key k
   where k.id = any(array(

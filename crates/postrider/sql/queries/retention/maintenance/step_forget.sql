@@ -5,6 +5,9 @@
 --   :scan_bound  timestamptz  the `bound` that the last chunk returned, or null for the first
 --
 -- Indexes: job_step_to_check, the primary keys of job and job_history, one probe per step.
+--
+-- Always one row. The caller runs this again if `looked_at` reaches `:rows_max`. `bound` is the
+-- earliest `check_at` in this chunk, so the next scan skips the index entries of earlier chunks.
 with due as materialized (
   select s.ctid as address, s.job_id, s.check_at
   from {schema}.job_step s

@@ -9,6 +9,10 @@
 --   :scan_bound  timestamptz  the `bound` that the last chunk returned, or null for the first
 --
 -- Indexes: unique_key_looked, the primary keys of job and job_history, one probe per key.
+--
+-- Always one row. The caller runs this again if `looked_at` reaches `:rows_max`. `bound` is the
+-- earliest `unique_key.looked_at` in this chunk, so the next scan skips the index entries of
+-- earlier chunks.
 with due as materialized (
   select u.hash, u.job_id, u.earlier_job_ids, u.kept_until, u.looked_at
   from {schema}.unique_key u

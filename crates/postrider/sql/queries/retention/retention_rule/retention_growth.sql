@@ -1,6 +1,6 @@
 -- Estimates the events and bytes that each type adds per day, from about 2,000 pages of yesterday
 -- and today. The size of these days, with indexes and fan-out records, is divided among the types
--- by the size of their rows. A new schema counts as at least an hour old.
+-- by the size of their rows. The period counts as at least an hour, even in a newer schema.
 --
 -- No row: no recent events.
 with

@@ -7,7 +7,8 @@
 --   :retention_ms  bigint
 --   :rules_max     bigint
 --
--- Always one row: 'created', 'updated', 'unchanged' or 'full'.
+-- Always one row: 'created', 'updated', 'unchanged', or 'full' if a new rule would exceed
+-- `:rules_max`.
 with
 -- The new retention, and how it compares with the stored one.
 change as materialized (
