@@ -1,5 +1,6 @@
--- Renews a process of a fleet, and lists the live processes. The caller is among them if it was
--- live before.
+-- Renews a process of a fleet, and lists the live processes. The list comes from the statement's
+-- snapshot, so it shows the caller as it was before this renewal, and not at all if it was new or
+-- had expired.
 --
 -- Parameters:
 --   :id            uuid

@@ -1,4 +1,5 @@
--- Reads from the server's statistics how many rows were ever inserted into each of some databases.
+-- Reads from the server's statistics how many rows have been inserted into each of some databases.
+-- A changed number hints that a database without an engine has new work.
 --
 -- Parameters:
 --   :database_oids  oid[]

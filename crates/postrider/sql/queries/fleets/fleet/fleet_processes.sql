@@ -1,4 +1,5 @@
--- Lists the processes of the fleet, with their reports.
+-- Lists the processes of the fleet, with their reports. `gone_ms` is the time since a process has
+-- expired, or null while it is live.
 --
 -- The table is small. No row: this is not the main database of a fleet.
 select p.name, p.service, p.list_problem, p.reports,
