@@ -18,8 +18,9 @@ with scanned as materialized (
   limit :jobs_max
 ),
 
--- Notes in `replay_job` which jobs are cancelled, so that their events count as missed. `+ 0` rules
--- out the index on `replay_id`, as in `replay_backlog`.
+-- Notes in `replay_job` which jobs are cancelled, so that a later replay of missed events sends
+-- their events again. `+ 0` rules out the index on `replay_id`, which looks selective to the
+-- planner for a new replay.
 noted as (
   update {schema}.replay_job m
   set is_cancelled = true

@@ -8,7 +8,12 @@
 --   :rows_max         bigint
 --
 -- `remaining_ms` extrapolates from the jobs that were done since `measured_since`. `waits_for` says
--- why a running replay does not advance, or is null.
+-- why a running replay does not advance, or is null:
+--   retry   its last chunk has failed
+--   engine  its next chunk is ten seconds overdue, or no live engine runs a relay
+--   fanout  it is a backfill that has reached its last event, and waits for the fan-out
+--   keys    some of its jobs are in lanes that are held, or whose first job is not due
+--   jobs    it has unfinished jobs
 --
 -- Indexes: replay_pkey, or replay_unfinished. No row: none matches.
 select r.id, s.name as subscription, r.is_backfill, r.since, r.since_seq, r.until, r.globs, r.key,
@@ -25,6 +30,7 @@ select r.id, s.name as subscription, r.is_backfill, r.since, r.since_seq, r.unti
   case
     when derived.is_running and r.advanced_at > moment.at - interval '1 minute'
       -- The time so far, times the jobs that are left, divided by the jobs done in that time.
+      -- `measured_after` is the number of jobs that were done before it.
       then (
         extract(epoch from moment.at - r.measured_since) * 1000
           * greatest(0, r.events - derived.skipped - r.jobs + r.backlog)
