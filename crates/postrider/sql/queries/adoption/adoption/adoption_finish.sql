@@ -3,5 +3,6 @@
 -- Parameters:
 --   :adoption_id  integer
 --
--- Always one row.
+-- Always one row: 'finished', 'missing', or 'not_forwarding' if the takeover has not ended or the
+-- trigger is not active.
 select {schema}.adopt_finish(:adoption_id) as outcome

@@ -1,5 +1,12 @@
--- Lists adoptions, with what became of a sample of their events. An event is delivered once a
--- recipient has completed it and no job of it is left. It is late after a minute or an error.
+-- Lists adoptions, with what became of a sample of their events. Among the columns are:
+--   waiting, set_aside  the rows that are not events yet, and wait for their turn or have a problem
+--   recent              the number of the adoption's events in the sample
+--   late                those of them with a job that has an error and is neither completed nor
+--                       cancelled, and those that are still owed or unfinished after a minute
+--   delivered           those that a recipient has completed, that have no unfinished job, and that
+--                       are not late
+--   unrouted            the sampled types that no recipient wants
+--   slots               the database's replication slots, if the table has the layout of Debezium
 --
 -- Parameters:
 --   :adoption_id  integer  one adoption, or null for all
@@ -18,8 +25,9 @@ oldest as materialized (
   (select x.seq, x.occurred_at from {schema}.fanout_failure x order by x.seq limit 1000)
 ),
 
--- Those of the oldest and the newest events that came from an adoption. The oldest come first, so
--- that the limit of `addressed` does not cut them off.
+-- The sample: those of the newest events, and of the events in `oldest`, that came from an
+-- adoption. The ones in `oldest` come first, so that the limit of `addressed` does not cut them
+-- off.
 sampled as materialized (
   select s.*
   from (
