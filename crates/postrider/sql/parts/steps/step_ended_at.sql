@@ -1,5 +1,6 @@
--- When a finished step has ended. A wait has ended at the time of its event, at its deadline or
--- with its children, even if an engine has noticed that much later.
+-- The time at which a finished step really ended. `finished_at` is when an engine noticed the end,
+-- which for a wait may be much later. So this is the earliest of `finished_at`, the time of the
+-- wait's event, its deadline and the end of its children. `least` ignores those that are null.
 --
 -- Takes:
 --   {step}  the alias of a row of `job_step`

@@ -1,5 +1,5 @@
--- The names of the steps that failed unseen in a job that has completed all the same. A step does
--- not count if it has succeeded in a later run.
+-- The names of a completed job's steps that have failed without the handler looking at the failure.
+-- A step does not count if it has succeeded in a later run.
 --
 -- Takes:
 --   {record}  the job's row of `job_step` that has no name
@@ -13,7 +13,8 @@ array(
       from {schema}.job_history ended
       where ended.id = {record}.job_id and ended.state = 'completed'
       limit 1)
-    -- The step has not succeeded since.
+    -- The step has not succeeded since: it has no row, is unfinished, or has finished with
+    -- failures.
     and (
       select done.finished_at is not null and (done.kind is null or coalesce(done.failures, 0) = 0)
       from {schema}.job_step done

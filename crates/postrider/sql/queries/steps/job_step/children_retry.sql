@@ -6,7 +6,7 @@
 --   :after_id  bigint  the `last_id` of the previous chunk, or 0
 --
 -- Indexes: a_job_joins_a_group_once, and the primary key of job_history. Always one row, whose
--- `last_id` is null after the last chunk.
+-- `last_id` is null after the last chunk. `lanes` are those of the retried jobs.
 with chunk as materialized (
   select m.job_id, m.ended_as
   from {schema}.group_member m
@@ -20,5 +20,6 @@ with chunk as materialized (
     and s.deleted_at is null
     and {reason_of(job => h)} <> 'erased')}
 
+-- `having` makes `last_id` null unless the chunk is full.
 select (select max(c.job_id) from chunk c having count(*) = 1000) as last_id,
   array(select distinct r.lane_id from retried r where r.lane_id is not null) as lanes

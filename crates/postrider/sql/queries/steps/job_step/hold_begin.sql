@@ -1,5 +1,5 @@
--- Makes a running job a held job because it differs from its record, and returns the time until its
--- next check.
+-- Makes a running job a held job, because this run has a difference from the job's record. Returns
+-- the time until the job runs again, to check whether the difference is still there.
 --
 -- Parameters:
 --   :job_id      bigint

@@ -4,7 +4,7 @@
 --   :job_id    bigint
 --   :token     bigint   of the job's lease
 --   :version   integer  the handler's workflow version
---   :outline   jsonb
+--   :outline   jsonb    the steps that a correct run may leave out or repeat
 --   :renamed   jsonb    pairs of a former and a new name, in order
 --   :dropped   text[]   the open waits to end
 --   :warnings  jsonb    an array of new differences, or null

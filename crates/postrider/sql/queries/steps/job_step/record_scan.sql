@@ -1,4 +1,5 @@
--- Finds the jobs with steps among the next 2,000 rows of `job`, with their workflow versions.
+-- Finds the jobs with steps among the next 2,000 rows of `job`. `versions` has a job's first and
+-- highest workflow version, and `is_held` says that it is held for a difference.
 --
 -- Parameters:
 --   :subscriptions  integer[]  only jobs of these, or null for any

@@ -1,11 +1,13 @@
--- Concludes a run with steps that did not complete its job.
+-- Concludes a run that has used steps and has not completed its job.
 --
 -- Parameters:
 --   :job_id       bigint
 --   :token        bigint   of the job's lease
 --   :begun        text[]   the steps that may have failed
---   :forgives     text     which attempts no longer count; see `end_run`
+--   :forgives     text     which attempts no longer count: 'all', 'earlier', 'if_progress' or
+--                          'none'; see `end_run`
 --   :starts_over  boolean  whether failed steps and children get new attempts
 --
--- Always one row.
+-- Always one row: up to ten of the begun steps that have no result, as `unfinished`, and the number
+-- of `forgiven` attempts.
 select * from {schema}.end_run(:job_id, :token, :begun, :forgives, :starts_over)

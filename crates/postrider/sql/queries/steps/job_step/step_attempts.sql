@@ -7,6 +7,8 @@
 --
 -- Indexes: job_attempt_of_job, job_pkey, a_step_is_stored_once.
 --
+-- `is_retried` marks the rows of the latest attempt if the job is unfinished.
+--
 -- No row: no attempt failed in a step.
 select step.name,
   coalesce(a.started_at, a.finished_at) as started_at,
@@ -29,8 +31,9 @@ from (
     limit :rows_max) a) a
 -- An attempt's report lists the steps that failed in it.
 cross join jsonb_array_elements_text(a.report -> 'steps') step(name)
--- `later` is the step with which the handler went on, if it caught a failure that is not stored as
--- a step. The report names it in `passed_by`, and its start is taken as the time of the failure.
+-- The handler may have caught this step's failure and gone on. `later` is then the step with which
+-- it went on, which the report names in `passed_by`. The start of `later` is taken as the time of
+-- the failure. That applies only if the failed step has no row of its own.
 left join {schema}.job_step later
   on later.job_id = :job_id
     and later.name = a.report -> 'passed_by' ->> step.name

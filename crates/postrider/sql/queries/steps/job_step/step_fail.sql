@@ -8,7 +8,8 @@
 --   :max_attempts  integer
 --   :duration_us   bigint
 --
--- Always one row, which has nulls if the step has finished.
+-- Always one row: how many `attempts` of the step have failed, and `is_final` if this was its last.
+-- Both are null if the step had already finished.
 select *
 from {schema}.fail_step(
   :job_id, :token, :name, :error, :max_attempts, :duration_us * interval '1 microsecond')

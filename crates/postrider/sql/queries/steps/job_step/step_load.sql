@@ -31,7 +31,9 @@ select s.name::text collate "default" as name,
   is_cancelled
 from {schema}.notice_cancellation(:job_id, :token) is_cancelled
 cross join {schema}.load_steps(:job_id, :token, :version) s
--- Keeps every row, except a failed step with attempts left whose backoff is over.
+-- Keeps every row, except a failed step with attempts left whose backoff is over. The backoff lasts
+-- until `since`. An operator has ended it early if the job runs although no step or wait has become
+-- due. After `since`, no case applies, and the null leaves the row out.
 where case
   when s.finished_at is not null or s.kind is distinct from 'failure' then true
   when s.since > {now} then {schema}.has_due_step(:job_id, {now})

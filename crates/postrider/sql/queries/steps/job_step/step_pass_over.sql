@@ -1,4 +1,5 @@
--- Keeps the event that a wait has taken from ending any wait of its job again.
+-- Keeps the event that has ended a wait from ending any wait of that job again. It is for a retry
+-- from that step, in which the job is to go on without this event.
 --
 -- Parameters:
 --   :job_id    bigint

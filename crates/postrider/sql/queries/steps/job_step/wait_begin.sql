@@ -11,7 +11,8 @@
 --   :selection     jsonb        as in `job_step`
 --   :is_condition  boolean      whether the handler's check ends the wait
 --
--- Always one row, with either a result or a delay.
+-- Always one row, with either the `result` of a wait that is over, or the `delay_us` for which to
+-- snooze the job. For a condition, it is the delay until the deadline.
 select w.result, (extract(epoch from w.delay) * 1000000)::bigint as delay_us
 from {schema}.open_wait(
   :job_id, :token, :name, :duration_us * interval '1 microsecond', :event_type, :subject, :since,

@@ -1,4 +1,4 @@
--- Returns when a wait in a race has ended.
+-- Returns when a wait in a race has ended, so that the engine can tell which branch came first.
 --
 -- Parameters:
 --   :job_id  bigint

@@ -1,4 +1,4 @@
--- Keeps events from an open wait that its handler has given up.
+-- Keeps events from ending an open wait that its handler has given up.
 --
 -- Parameters:
 --   :job_id  bigint

@@ -1,4 +1,5 @@
--- Appends a chunk of a run's entries to its job's log.
+-- Appends a chunk of a run's entries to its job's log. The arrays have one element for each entry.
+-- A *gap* is an entry that stands for entries that the engine has dropped.
 --
 -- Parameters:
 --   :job_id      bigint
