@@ -1,5 +1,6 @@
--- Revokes all portal links that a tenant has now. The new generation comes from the clock, so that
--- a restored database does not use one again.
+-- Revokes all portal links that a tenant has now, by raising its *generation*: the number that a
+-- link must carry to be valid. The new generation comes from the clock, so that a restored database
+-- does not use one again.
 --
 -- Takes:
 --   {tenant}  the tenant

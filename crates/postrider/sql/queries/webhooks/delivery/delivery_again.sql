@@ -132,6 +132,7 @@ select bounds.events as looked_at, bounds.last_seq,
     select {schema}.replace_deliveries(array_agg(discarded.id))
     from wanted w, unnest(w.discarded_ids) discarded(id)
     where not :dry_run
+    -- Skips the call if there is nothing to replace.
     having count(*) > 0
   ) as replaced
 from scanned bounds

@@ -4,8 +4,8 @@
 --   :endpoint_id  bigint
 --   :tenant       text      the endpoint's tenant
 --   :states       text[]    only these stored states, or null for all
---   :was_tried    boolean   only those that are due later: if true the ones that were tried, if
---                           false the others; null for all
+--   :was_tried    boolean   narrows the unfinished deliveries to those that are not due yet, and
+--                           that were tried (true) or were not (false); null for all
 --   :before       bigint    only events with a lower seq, or null for all
 --   :limit        bigint
 --   :seqs         bigint[]  only these events, or null for all

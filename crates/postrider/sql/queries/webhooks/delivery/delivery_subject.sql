@@ -8,7 +8,8 @@
 --   :scan_max     bigint  the maximum number of deliveries to scan
 --
 -- Indexes: job_of_endpoint, job_history_of_endpoint, event_is_one.
--- Always one row: the events, and the last event scanned if the limit was reached.
+-- Always one row: the seqs of the `events`, and `scanned_to`. That is the lowest seq that was
+-- scanned if the scan reached its limit, and otherwise null.
 --
 -- The CTE `stage` has the `id` of the deliveries' subscription, and the endpoint's `lane_id`.
 with {endpoint_lane(endpoint_id => :endpoint_id, tenant => :tenant)},

@@ -10,8 +10,13 @@
 --
 -- Indexes: job_next from the scan's start, which skips the entries of finished jobs;
 -- an_endpoint_has_a_glob_once, one range per matching glob; endpoint_pkey.
--- Always one row: the events scanned, the deliveries created, whether an event has more endpoints,
--- the first event's priority and due time, and the subscription of each completed job.
+-- Always one row:
+--   events                      the number of fan-out jobs that were locked
+--   deliveries                  the number of pending deliveries that were created
+--   has_more                    whether an event has more endpoints than `:endpoints_max`
+--   head_priority, head_due_at  those of the first locked job, or null if there is none
+--   completed                   the subscription of each completed fan-out job
+--
 -- Frequent: keeps its plan behind a pooler.
 with moment as materialized (
   select {now} as at

@@ -1,4 +1,5 @@
--- Finds the note that a tenant has had an endpoint with a URL.
+-- Finds the note that a tenant has deleted an endpoint with this URL, or given it another URL. An
+-- import does not create such an endpoint again.
 --
 -- Parameters:
 --   :tenant  text

@@ -4,8 +4,11 @@
 --   :id       bigint
 --   :kind_id  integer  the job kind of deliveries
 --
--- Indexes: endpoint_pkey, lane_pkey. No row: nothing was wrong, or the receiver has asked for a
--- wait with Retry-After. The successful request began before that, and must not cut the wait short.
+-- Indexes: endpoint_pkey, lane_pkey.
+--
+-- No row: the endpoint was not failing, or its lane is held because the receiver has asked for a
+-- wait with Retry-After. The successful request then began before that wait, and must not cut it
+-- short.
 update {schema}.endpoint n
 set failing_since = null,
   last_failure_at = null,

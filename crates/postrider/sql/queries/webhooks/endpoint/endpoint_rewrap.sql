@@ -1,4 +1,5 @@
--- Replaces a sealed value with its rewrapped form, unless it has changed meanwhile.
+-- Replaces a sealed value with the same value under a new master key, unless it has changed
+-- meanwhile.
 --
 -- Parameters:
 --   :sort        text    'secret', 'headers' or 'source'

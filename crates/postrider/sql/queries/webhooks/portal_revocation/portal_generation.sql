@@ -1,4 +1,5 @@
--- Reads the generation of a tenant's portal links.
+-- Reads the *generation* of a tenant's portal links. A link is valid only while it carries that
+-- number, which each revocation raises.
 --
 -- Parameters:
 --   :tenant  text

@@ -2,7 +2,8 @@
 -- request of that outcome.
 --
 -- Parameters:
---   :outcomes  jsonb  an array of objects, whose `age` is that of the last request in seconds
+--   :outcomes  jsonb  an array of objects with `source`, `outcome`, `requests`, `reason` and `age`,
+--                     which is the seconds since the last request
 --
 -- Indexes: the primary keys. The order of the rows keeps two processes from deadlocking.
 insert into {schema}.source_outcome as o (source, outcome, requests, first_at, last_at, reason)

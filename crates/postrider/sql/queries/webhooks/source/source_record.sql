@@ -11,7 +11,8 @@
 --   :content_type  text
 --   :headers       jsonb
 --
--- Always one row.
+-- Always one row: 'recorded' or 'duplicate'. The outcome is null, and nothing is recorded, if the
+-- source has changed or was deleted since `:revision`.
 select {schema}.record_incoming(
   :source, :revision, :sender_id, :event_type, :subject, :data::jsonb, :body, :content_type,
   :headers) as outcome
