@@ -5,7 +5,8 @@
 --   {groups}  the CTE that `similar_errors` gives
 --   {jobs}    the jobs that were grouped, which are counted as `scanned`
 --
--- Gives a query.
+-- Gives a query with a row for each group. `jobs` is its size, and `job_id` and `error` are those
+-- of its newest job. `similar_errors` explains `pattern`.
 select s.name as subscription, g.jobs, g.job_id, g.error, coalesce(g.line, g.pattern) as pattern,
   (select count(*) from {jobs}) as scanned
 from {groups} g

@@ -11,6 +11,7 @@
   -- which they failed. They are always left out.
   {reason_of(job => {job})} = 'skipped'
   or ({job}.state = 'discarded' and {job}.ended_because is not distinct from 'replaced')
-  -- The others have an error from Postrider. A search for that whole text selects them on purpose.
+  -- The others have an error from Postrider. They are left out unless the retry searches for that
+  -- whole text, which selects them on purpose. Without a search, the comparison is null.
   or ({reason_of(job => {job})} in ('expired', 'replaced', 'obsolete')
     and (lower({error}) = lower({job}.last_error)) is not true))

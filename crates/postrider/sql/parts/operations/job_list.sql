@@ -62,8 +62,9 @@ batches as not materialized (
 -- Jobs in batches are due, and have no arguments or errors. `tenant` is left for `page`, because it
 -- costs a look-up of the event.
 --
--- The jobs come in the order of their batches, whose ids may overlap. Up to 1,000 of them may
--- belong after a job of the next batch, so the limit is that much larger.
+-- The jobs come in the order of their batches, whose ranges of ids may overlap. So up to 1,000 jobs
+-- may come before a newer job of the next batch. The limit is that much larger, so that it cuts off
+-- no job that belongs on the page.
 batched as (
   select j.id, j.event_seq, j.event_occurred_at,
     {shown_columns}

@@ -1,6 +1,7 @@
--- The jobs that a bulk action applies to. Every bulk statement includes this part, so all take the
--- same parameters. `selected_unfinished` and `selected_finished` scan a chunk of the range of ids,
--- and apply this filter to it. Each condition that is null matches any job.
+-- The jobs that a bulk action applies to. The action works through a range of ids in *chunks*: a
+-- chunk is the jobs that one transaction looks at. `selected_unfinished` and `selected_finished`
+-- scan a chunk, and apply this filter to it. The bulk statements share its parameters. A filter
+-- that is null matches any job.
 --
 -- Takes:
 --   {job}  a row with `subscription_id`, `tenant`, `last_error`, `created_at` and `shown`

@@ -1,4 +1,5 @@
--- Lists the handlers that the workers of each token may stand in for.
+-- Lists, for each token, the subscriptions and kinds with the sink `handler` whose jobs its workers
+-- may pull over HTTP.
 --
 -- Parameters:
 --   :ids  integer[]  the tokens

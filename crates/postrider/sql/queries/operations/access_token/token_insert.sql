@@ -5,7 +5,7 @@
 --   :role        text
 --   :hash        bytea
 --   :lifetime_s  bigint  in seconds
---   :handles     text[]  the handlers that its workers may stand in for
+--   :handles     text[]  the subscriptions and kinds with the sink `handler` that it may pull
 --
 -- No row: an active token has that name.
 with moment as (

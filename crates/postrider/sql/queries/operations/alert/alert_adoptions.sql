@@ -1,4 +1,5 @@
--- Lists the adoptions that need an operator.
+-- Lists the adoptions that need an operator. `stall` is the reason, and `events` the number of rows
+-- concerned, as the function `adopt_stalled` describes.
 --
 -- Parameters:
 --   :count_max  bigint   where the count of an adoption's rows stops

@@ -1,8 +1,9 @@
 -- Lists the subscriptions with jobs that have failed for good, each with the number of those jobs
--- and the newest of them. Two columns describe the newest 20:
+-- and the newest of them. `is_recent` says that this job ended within the last hour. Two columns
+-- say whether any of the newest 20 would be risky to retry:
 --
---   has_left_children  one is a child whose parent has gone on without it
---   is_out_of_order    one has a key whose later jobs have not waited for it
+--   has_left_children  it is a child whose parent has gone on without it
+--   is_out_of_order    the later jobs of its key have not waited for it
 --
 -- Parameters:
 --   :count_max     bigint  where a count stops; `jobs` is one higher if there are more

@@ -1,6 +1,7 @@
--- Lists the endpoints that are failing, or were disabled for failing. `percent` is the part of the
--- grace period that had passed at the last warning. `is_lasting` is false for a brief outage, and
--- for a stray failure with no later attempt.
+-- Lists the endpoints that are failing, or were disabled for failing. An endpoint is disabled once
+-- it has failed for a grace period, and `percent` is the part of that period that had passed at the
+-- last warning. `lasts_ms` is how long it has failed, or null if it is disabled. `is_lasting` is
+-- false for a brief outage, and for a stray failure with no later attempt.
 --
 -- Parameters:
 --   :limit   bigint  the maximum number of disabled endpoints, and of failing ones

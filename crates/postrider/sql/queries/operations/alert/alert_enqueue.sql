@@ -23,7 +23,8 @@ kind as materialized (
     )
 ),
 
--- The alerts whose latest change has not been sent. A clearing is sent only if the raising was.
+-- The alerts whose latest change has not been sent. `told` is the last change that was sent, or
+-- null. A clearing is sent only if the raising was.
 unsent as materialized (
   select a.id, a.cause, a.about, a.details, a.raised_at, a.cleared_at,
     case when a.cleared_at is null then 'raised' else 'cleared' end as change

@@ -7,6 +7,9 @@
 --   :limit      integer
 --
 -- Indexes: job_step_held; job_pkey, one probe per job.
+--
+-- One row per subscription. `job_id` is its oldest held job, and `lasts_ms` the time since the
+-- first difference was found. `is_cut` says that `:count_max` was reached.
 with held as materialized (
   select s.job_id, (s.hold -> 'needed_version')::integer as needed_version,
     (s.hold ->> 'found_at')::timestamptz as found_at,

@@ -1,4 +1,6 @@
--- Counts the events that are kept beyond their retention.
+-- Counts the events that are kept beyond their retention because they are *pinned*: they are not
+-- fanned out yet, or have a job that is unfinished or can be retried. Of a partition that is
+-- overdue as a whole, all events count. See `functions/retention/retention.sql`.
 --
 -- Parameters:
 --   :count_max  bigint  where the count stops; the result is one higher if there are more
@@ -30,7 +32,8 @@ from (
 
   union all
 
-  -- A row for each pinned event in the partitions that stay for types with a longer retention.
+  -- The pinned events in the partitions that stay for types with a longer retention. Retention has
+  -- counted them in `day_inventory`, and `generate_series` turns that count into rows.
   select
   from {schema}.day_inventory i, generate_series(1, least(i.pinned, :count_max + 1))
   where i.day in (select day from {schema}.partitions_of('event'))

@@ -42,7 +42,8 @@ select t.alert_owed_max, t.alert_owed_age_max_s, t.alert_discarded_max, t.alert_
   pg_notification_queue_usage() as notification_queue_usage,
 
   exists (select from waiting_job) or exists (select from held_lane) as stalls,
-  -- Asks for the sizes of partitions, because reading them would lock them all at once.
+  -- Asks for the sizes of partitions, because reading them would lock them all at once. `having`
+  -- without `group by` yields one row if any partition has a page, and otherwise none.
   exists (
     select from pg_inherits i
     where i.inhparent = to_regclass('{schema_in_literal}.job_discarded')
@@ -77,7 +78,8 @@ select t.alert_owed_max, t.alert_owed_age_max_s, t.alert_discarded_max, t.alert_
     as held_jobs,
 
   exists ({old_snapshots}) as snapshots,
-  -- One condition for each of the three places that `alert_pinned` reads.
+  -- Whether events may be kept beyond their retention, with one condition for each of the three
+  -- places that `alert_pinned` reads. The last is null if no day has a partition, hence `is true`.
   pg_relation_size(to_regclass('{schema_in_literal}.event_default')) is distinct from 0
     or exists (select from {schema}.day_inventory i where i.pinned > 0)
     or (select min(p.day) from {schema}.partitions_of('event') p)

@@ -1,5 +1,7 @@
--- Lists the cycles of parents that wait for each other for ever. Each parent in a cycle has a child
--- or a later descendant that is in an ordered lane behind the next parent.
+-- Lists the cycles of parents that wait for each other for ever. For example, parent A waits for a
+-- child that is behind parent B in an ordered lane, while B waits for a child that is behind A. The
+-- job that is behind may also be a later descendant. `jobs` has the parents of one cycle, and
+-- `lasts_ms` is the time since the last of them began to wait.
 --
 -- Of each group of children, it looks only at `awaited_job_id`, a member that was unfinished at the
 -- group's last check. Once all children that can run have ended, that member is one that cannot.

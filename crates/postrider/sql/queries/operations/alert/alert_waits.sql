@@ -1,12 +1,13 @@
 -- Finds the waits and groups that engines should have ended by now:
 --
---   overdue_ms    how long the first feed or wake-up of a wait has been overdue
+--   overdue_ms    how long the first feed or due wake-up of a wait has been left waiting, or 0
 --   unwoken       the jobs whose wait is over, but has no wake-up
 --   closed, open  the unfinished groups whose jobs all ended over a minute ago
 --
--- It examines the oldest 1,000 closed groups, and as many open ones. Of either sort, it reads the
--- members of 20 groups whose awaited job has ended. That job is the member that was unfinished at
--- the group's last check. `is_partial` says that these limits were reached.
+-- A group's *awaited job* is the member that was unfinished at the group's last check. The group is
+-- not stuck while that job is unfinished. The statement examines the oldest 1,000 closed groups and
+-- as many open ones, and reads the members of up to 20 of each whose awaited job has ended.
+-- `is_partial` says that a limit was reached.
 --
 -- Parameters:
 --   :includes_unwoken   boolean  whether to include the waits and closed groups without a
@@ -65,7 +66,8 @@ suspect as materialized (
     and (select true from {schema}.job j where j.id = g.awaited_job_id) is null
 ),
 
--- A group is 'busy' if one of its jobs is unfinished or ended within the last minute.
+-- The verdict on each suspect: 'busy' if one of its jobs is unfinished or ended within the last
+-- minute, 'unknown' if a limit keeps that from being checked, and 'idle' if it is stuck.
 judged as materialized (
   select g.id, g.is_closed,
     case

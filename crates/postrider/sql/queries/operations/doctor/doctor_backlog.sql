@@ -3,8 +3,9 @@
 -- Parameters:
 --   :count_max  bigint  where a count stops; it is one higher if there are more
 --
--- Indexes: owed_pkey from `watermark`, which `watermark_checkpoint` gives; fanout_failure is small.
--- Always one row.
+-- Indexes: owed_pkey from `watermark`, the seq up to which nothing is owed, which
+-- `watermark_checkpoint` gives; fanout_failure is small.
+-- Always one row. `oldest_age_ms` is null if nothing is owed.
 with {watermark_checkpoint},
 
 owed as materialized (
@@ -27,8 +28,8 @@ select (select count(*) from owed) as owed,
     select count(*)
     from (
       select from {schema}.fanout_failure x
-      -- Leaves out the events of a held tenant, which have an infinite `retry_at` although they are
-      -- not behind another failure.
+      -- Leaves out the events of a held tenant. Their `retry_at` is infinite, like that of an event
+      -- that waits behind a failed one of its key, but `is_behind` is false.
       where x.poisoned_at is null and (x.is_behind or x.retry_at is distinct from 'infinity')
       limit :count_max + 1
     ) counted

@@ -4,7 +4,13 @@
 -- Parameters:
 --   :name_prefix  text  what Postrider's application names begin with
 --
--- Always one row. `most`, `role_most` and `database_most` are the limits; null means none.
+-- Always one row:
+--   most, used                    the server's limit for this role, and its client connections
+--   role_most, role_used          the same for the role; the limit is null if there is none
+--   database_most, database_used  the same for the database
+--   working                       Postrider's connections to this database that run statements
+--   listening                     those that listen for notifications
+--   locking                       those of `listening` that hold an exclusive advisory lock
 select current_setting('max_connections')::bigint
     - current_setting('superuser_reserved_connections')::bigint
     - case
@@ -14,7 +20,7 @@ select current_setting('max_connections')::bigint
   count(*) as used,
   count(*) filter (where own.purpose = '') as working,
   count(*) filter (where own.purpose = ' listen') as listening,
-  -- The leader's listening connection holds its locks.
+  -- The leading relay holds its locks on its listening connection.
   count(*) filter (
     where own.purpose = ' listen' and a.pid in (
       select l.pid from pg_locks l where l.locktype = 'advisory' and l.mode = 'ExclusiveLock')

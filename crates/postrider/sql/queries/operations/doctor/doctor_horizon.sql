@@ -1,8 +1,12 @@
--- Lists what keeps the vacuum horizon from advancing, oldest first: the five
--- that have been open longest, and the five oldest whose time is unknown.
+-- Lists the old snapshots that keep vacuum from removing dead rows, oldest first. It takes the five
+-- transactions that have been open longest, and the five oldest snapshots whose start is unknown,
+-- such as those of replication slots.
 --
--- Every short query has the same horizon as an old transaction that is open beside it. So sorting
--- by the horizon alone would not find that transaction.
+-- Transactions are chosen by their time, because the age of `xid` could miss the culprit: a short
+-- query gets the same horizon as an old transaction that is open beside it.
+--
+-- `transactions` is the age of the horizon in transaction ids. The part `old_snapshots` gives the
+-- other columns.
 select holder.kind, holder.name, holder.application, holder.detail,
   age(holder.xid)::bigint as transactions,
   holder.open_ms, holder.query_ms

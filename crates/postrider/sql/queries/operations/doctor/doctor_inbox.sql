@@ -4,7 +4,11 @@
 -- Parameters:
 --   :scan_max  bigint  how many jobs to scan, and how many failures
 --
--- Indexes: job_pkey and fanout_failure_pkey from their start. Always one row.
+-- Indexes: job_pkey and fanout_failure_pkey from their start.
+--
+-- Always one row. `remembered_ms` is the retention. `oldest_age_ms` is null if the scans found no
+-- event. `is_partial` says that they read at least `:scan_max` rows together, so that an older
+-- event may have been missed.
 select (extract(epoch from s.inbox_retention) * 1000)::bigint as remembered_ms,
   (
     extract(epoch from clock_timestamp() + :clock_shift * interval '1 microsecond' - oldest.at)

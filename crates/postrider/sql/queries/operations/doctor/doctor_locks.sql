@@ -1,5 +1,5 @@
--- Reads the number of locks needed to plan a statement over all event partitions, and the size of
--- the server's lock table.
+-- Reads the number of locks needed to plan a statement over all event partitions, as
+-- `of_statement`, and the size of the server's lock table, as `capacity`.
 --
 -- Reads only the catalog. Always one row.
 select

@@ -1,5 +1,6 @@
 -- Lists each master key that encrypts a secret in use: what it encrypts, how many running engines
--- have the key, and how many have only other keys.
+-- have the key, and how many have only other keys. `logins` counts the endpoints whose own headers
+-- or credentials it encrypts.
 --
 -- Parameters:
 --   :pull_version  text  the `version` of pull sessions, which are not engines

@@ -1,5 +1,8 @@
 -- Lists the subscriptions whose sink is unreachable, with the error and a lower bound on the
--- outage's duration. The most recently tried jobs are due last, so a few index entries suffice.
+-- outage's duration. A job has `unreached_since` while its attempts do not reach the sink.
+--
+-- It reads only the pending jobs that are due last. A failed attempt puts its job off, so those are
+-- the ones that were tried most recently.
 --
 -- Parameters:
 --   :limit         bigint
@@ -18,9 +21,9 @@ cross join lateral (
   where j.subscription_id = s.id
     and j.priority = p.priority
     and j.state = 'pending'
-    -- The scan goes back only an hour, because an old snapshot keeps the entries of all finished
-    -- jobs. It has no lower bound once the outage has an alert, whose cause is `failing_endpoint`
-    -- for a sink too.
+    -- The scan goes back only an hour, because further back it could pass the index entries of
+    -- countless finished jobs, which an old snapshot keeps from vacuum. It has no lower bound once
+    -- the outage has an alert, whose cause is `failing_endpoint` for a sink too.
     and j.due_at >= coalesce(
       (
         select '-infinity'::timestamptz

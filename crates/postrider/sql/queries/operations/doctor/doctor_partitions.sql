@@ -1,5 +1,6 @@
 -- Reads, for each partitioned table, how many days ahead it has partitions and how many rows are in
--- its default partition. Events that a discarded or suspended job pins are not counted.
+-- its default partition. The count leaves out the events that a discarded or suspended job still
+-- needs, and their fan-outs, because retention keeps those there on purpose.
 --
 -- Parameters:
 --   :count_max  bigint  where a count stops; it is one higher if there are more

@@ -1,6 +1,12 @@
--- Lists the sessions that are live, are overdue, have ended but still have leases, or were lost
--- within the last hour. Their `state` is `lives`, `late`, `holds` and `lost`, in that order. Each
--- state has its own limit of 1,000, so that none hides another.
+-- Lists the sessions that matter to the doctor, up to 1,000 in each `state`, so that no state hides
+-- another:
+--
+--   lives  it has neither ended nor expired
+--   late   it has expired, but no engine has ended it yet
+--   holds  it has ended, but still has leases, whose jobs await their rescue
+--   lost   it ended as lost within the last hour, and has no lease left
+--
+-- `over_ms` is the time since the session ended or expired, and is negative while it lives.
 --
 -- Indexes: session_live, lease_of_session. Ended sessions are kept for two weeks and are few.
 with known as (

@@ -5,7 +5,7 @@
 --   :jobs_max  bigint  the most jobs to examine
 --
 -- Indexes: job_step_unseen, a_step_is_stored_once, and the primary key of job_history.
--- No row: none of the examined jobs has completed so.
+-- No row: none of the examined jobs has completed with such a failure.
 select r.job_id
 from (
   select s.job_id, s.unseen_steps from {schema}.job_step s

@@ -1,6 +1,11 @@
 -- Reads whether autovacuum is on and, for each table, its own setting, dead rows, threshold and
 -- last run. Leaves out partitions, which retention drops whole.
 --
+-- `enabled` is the table's own setting, and `server_enabled` the server's. `threshold` is the
+-- number of dead rows at which autovacuum starts. `vacuumed_ms` is the time since the last vacuum,
+-- or null if none is known. `is_always_busy` marks the tables for which a disabled autovacuum is a
+-- problem, and not just a warning.
+--
 -- Reads the catalog and the statistics.
 select c.relname::text as table, coalesce(s.n_dead_tup, 0) as dead,
   c.relname in ('owed', 'job', 'lease', 'session', 'fanout_failure') as is_always_busy,

@@ -3,7 +3,8 @@
 -- Parameters:
 --   :count_max  bigint  the most rows to read per table; `is_cut` says that there may be more
 --
--- Indexes: owed_pkey from the watermark, the primary keys of fanout_failure and fanout.
+-- Indexes: owed_pkey from the watermark, up to which nothing is owed; the primary keys of
+-- fanout_failure and fanout.
 -- One row per state.
 with {watermark_checkpoint},
 

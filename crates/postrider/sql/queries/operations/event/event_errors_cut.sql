@@ -1,4 +1,5 @@
--- Tells whether event_page_error leaves failures unread.
+-- Tells whether `event_page_error` may miss failed events, because its scans stop at `:scan_max`
+-- rows. Each subquery here finds a row only if the table has more than that.
 --
 -- Parameters:
 --   :scan_max  bigint  the maximum number of rows that it scans in each table

@@ -1,6 +1,6 @@
 -- Lists a page of the owed events, newest first. The part `event_page` declares the filters.
 --
--- Index: owed_pkey, backwards to the watermark.
+-- Index: owed_pkey, backwards to the watermark, up to which nothing is owed.
 with {watermark_checkpoint},
 
 -- The owed events, with the columns that the other lists of events have.

@@ -1,4 +1,5 @@
--- Finds the lowest seq to scan for a page of events whose filter has no index.
+-- Finds the lowest seq to scan for a page of events whose filter has no index. Without this bound,
+-- a filter that few events match would read them all.
 --
 -- Parameters:
 --   :before    bigint  only events with a lower seq, or null for all

@@ -8,8 +8,8 @@
 -- No row: the event is neither failing nor poisoned, or belongs to a held tenant.
 with gone as (
   delete from {schema}.fanout_failure x
-  -- Leaves out the events of a held tenant, which have an infinite `retry_at` although they are not
-  -- behind another failure.
+  -- Leaves out the events of a held tenant. Their `retry_at` is infinite, like that of an event
+  -- that waits behind a failed one of its key, but `is_behind` is false.
   where x.seq = :seq and (x.is_behind or x.retry_at is distinct from 'infinity')
   returning x.seq, x.occurred_at
 )

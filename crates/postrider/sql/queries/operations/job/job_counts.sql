@@ -1,6 +1,5 @@
--- Counts the jobs in each displayed state. `is_cut` says that a scan reached its limit, so that
--- there may be more. `waiting` is the number of scheduled jobs that a step has suspended, and
--- `failed` that of the discarded jobs that have failed.
+-- Counts the jobs in each displayed state. The stored state 'pending' is displayed as three:
+-- 'pending' if the job is due, 'retryable' if it waits for a retry, and otherwise 'scheduled'.
 --
 -- Parameters:
 --   :count_max     bigint   at most one row more than this is read for a state
@@ -14,7 +13,12 @@
 --
 -- Indexes: job_next, job_discarded_of_subscription, job_failed, the primary key of job_history.
 --
--- One row per state.
+-- One row per state:
+--   jobs     the count. For 'pending' and 'discarded', a count above `:count_max` means that
+--            there may be further jobs
+--   is_cut   for the other states: a scan reached its limit, so that there may be further jobs
+--   waiting  for 'scheduled': how many of the jobs a step has suspended
+--   failed   for 'discarded': how many have failed, which the part `has_failed` defines
 --
 -- `lease_running` gives `leased` and `running`, and `job_countable` gives `by_index`.
 with {lease_running(ids_max => :count_max)},
@@ -30,7 +34,7 @@ wanted as materialized (
   from {schema}.subscription s
   where (:subscription is null or s.name = :subscription)
     and (:queue is null or s.queue = :queue)
-    -- The engine itself runs the two kinds of webhooks.
+    -- These two kinds have the sink 'handler', but the engine runs them, and no worker.
     and (not :for_workers
       or (s.sink = 'handler' and s.name not in ('webhook.delivery', 'webhook.alert')))
 ),
@@ -104,8 +108,8 @@ select *,
       limit :count_max + 1) h)
   end as failed
 from (
-  -- The count from the index serves if `job_countable` finds it exact, or if it is a lower bound
-  -- that exceeds the limit already. Otherwise the rows are read.
+  -- Uses the count of `indexed` if it is exact, or if it is a lower bound that exceeds `:count_max`
+  -- already. Otherwise it reads the rows, to count the jobs in batches too.
   select 'pending' as state,
     case
       when b.is_exact or (b.is_bound and indexed.jobs > :count_max) then indexed.jobs

@@ -1,6 +1,6 @@
--- Reads what redaction needs: every JSON document that the errors and results of some jobs could
--- quote. Those are their payloads, the events that have ended their waits, their results and their
--- logs.
+-- Reads what redaction needs to hide private values in the errors and results of some jobs: the
+-- JSON documents that those could quote. These are the jobs' payloads, the events that have ended
+-- their waits, their results and their logs.
 --
 -- An error may also quote the documents of other jobs, whose ids are returned too. A job's
 -- *neighbours* are the other jobs of the calls in which it failed. Its *descendants* are its
@@ -47,7 +47,8 @@ select j.id, j.arguments, e.data, coalesce(e.headers, j.headers) as headers,
   nearby.neighbours,
   coalesce(offspring.ids, '{}') as descendants,
 
-  -- `is_complete`: none of these reasons for an unknown document applies.
+  -- `is_complete`: none of these reasons for an unknown document applies. A reason that is null
+  -- does not apply, hence `is not true`.
   (output_size.is_large
     or cardinality(nearby.neighbours) > :neighbours_max
     or cardinality(offspring.ids) > :neighbours_max
@@ -129,9 +130,10 @@ cross join lateral (
   select array_agg(f.id) as ids, bool_or(f.is_lost) as has_lost_one
   from (select * from family where id <> j.id limit :neighbours_max + 1) f) offspring
 
--- The job's event, if it has one, still exists and is JSON.
+-- The job's event, if it has one, still exists and is JSON: only other payloads have a `body`.
 where (j.event_seq is null or (e.seq is not null and e.body is null))
-  -- Its steps are small enough, and the events of its waits are JSON and not erased.
+  -- Its steps are small enough, and the events of its waits are JSON and not erased. This subquery
+  -- and the next look for the opposite, and are null for a job without steps or without a log.
   and (
     select sum(s.bytes) > :bytes_max
       or bool_or({has_heard_event(step => s)}

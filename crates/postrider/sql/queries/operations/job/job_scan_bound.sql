@@ -1,5 +1,9 @@
--- Finds the lowest id to scan for a page of jobs whose filter has no index. Batches are counted
--- apart, so that other rows need only their index entries.
+-- Finds the lowest id to scan for a page of jobs whose filter has no index. Without this bound, a
+-- filter that few jobs match would read all of `job` and `job_history`.
+--
+-- A row may be a batch of many jobs, so each table is counted twice, from the newest job down: once
+-- by its rows, and once by the jobs in its batches. A single count of jobs would have to read
+-- `batch_size` from each row, whereas rows can be counted in the index.
 --
 -- Parameters:
 --   :before_id  bigint  the scan starts below this id; null for the newest job
@@ -22,8 +26,8 @@ with finished as materialized (
   limit 1
 )
 
--- The highest of four bounds: for the rows of the history and of `job`, and for the jobs in the
--- batches of each. `generate_series` repeats a batch's row once for each of its jobs.
+-- Each of the four counts gives the id at which it passes `:rows_max`, or null if it does not. The
+-- highest id is the bound. `generate_series` repeats a batch's row once for each of its jobs.
 select greatest(
   (select id from finished),
   (select j.id

@@ -1,4 +1,5 @@
--- Reads everything that can keep pending jobs from starting. `model/waiting.rs` picks the reason.
+-- Reads what can keep pending jobs from starting. `model/waiting.rs` picks the reason from these
+-- columns.
 --
 -- Parameters:
 --   :ids  bigint[]  the jobs
@@ -38,12 +39,14 @@ select asked.id, {now} as now, j.due_at,
      and r.subscription_id = s.id
      and r.is_backfill
      and r.finished_at is null) as backfill,
-  -- A tenant's move puts its jobs off beyond `tenant_horizon`.
+  -- The database to which the job's tenant is moving. A move holds a job by putting it off for a
+  -- thousand years, so a job that is due in over 500 is a held one.
   (select m.target
    from {schema}.tenant_move m
    where j.due_at > {now} + interval '500 years'
      and m.finished_at is null
      and (m.tenant = j.tenant or m.shard is not null)) as moves_to,
+  -- Whether a live process handles the job, and the queue's limit if that is reached.
   s.id in (select h.id from handled h) as is_handled,
   case
     when q.running_max is not null
@@ -51,7 +54,8 @@ select asked.id, {now} as now, j.due_at,
       then q.running_max
   end as full_queue,
 
-  -- Its lane.
+  -- Its lane: the limit if that is reached, the hold and the other job that causes it, and the time
+  -- from which the rate limit lets the next job start.
   case when l.is_full then coalesce(l.running_max, s.lane_running_max) end as full_lane,
   key_lane.held::text as held,
   nullif(key_lane.held_until, 'infinity') as held_until,
@@ -73,7 +77,7 @@ select asked.id, {now} as now, j.due_at,
         and other_wait.name not in ('', wait.name)
         and other_wait.finished_at is null
         and other_wait.kind is distinct from 'failure'
-        -- A wait that its handler has given up hears no events.
+        -- Leaves out a wait for events that its handler has given up, which has no `subject_hash`.
         and (other_wait.type is null
           or other_wait.subject_hash is not null
           or other_wait.kind = 'children')
@@ -81,7 +85,8 @@ select asked.id, {now} as now, j.due_at,
   end as other_steps,
   (select k.hold from {schema}.job_step k where k.job_id = j.id and k.name = '') as difference,
 
-  -- Its order. `head` is the first job of its key or lane, unless that is the job itself.
+  -- Its order. `predecessor` is the job for which a debounced job was put off. `head` is the first
+  -- job of its key or lane, unless that is the job itself.
   j.behind_job_id as predecessor,
   j.due_at = {unjudged_due_at} as is_unjudged,
   coalesce(j.lane_id = {schema}.shared_lane(j.subscription_id), false) as is_in_shared_lane,

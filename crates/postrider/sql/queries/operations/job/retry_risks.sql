@@ -1,5 +1,6 @@
 -- Counts what an operator should know before retrying some jobs by id. The columns are those of
--- `bulk_retry_risks`, which describes them. Those that concern only a selection are constants here.
+-- `bulk_retry_risks`, which describes them. The last five concern jobs that are selected by a
+-- filter, and are constants here.
 --
 -- Parameters:
 --   :ids  bigint[]  the jobs

@@ -8,7 +8,7 @@
 --
 -- Indexes: job_failed, newest first; job_next, next due first.
 --
--- No row: none of the jobs has an error.
+-- The part `error_groups` describes the columns. No row: none of the jobs has an error.
 with asked as materialized (
   select s.id, {now} as now
   from {schema}.subscription s

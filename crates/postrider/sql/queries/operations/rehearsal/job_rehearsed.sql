@@ -1,4 +1,5 @@
--- Reads an unfinished job with steps as a claim would, with its whole payload.
+-- Reads an unfinished job with steps for a rehearsal, as a claim would, with its whole payload. A
+-- *rehearsal* tries new code on the unfinished jobs before it is deployed.
 --
 -- Parameters:
 --   :id  bigint

@@ -1,4 +1,5 @@
--- Lists the next unfinished jobs without steps of a subscription.
+-- Lists a subscription's next unfinished jobs without steps, for a rehearsal, which tries new code
+-- on them. `row_id` is the id of the job's row in `job`, which the jobs of a batch share.
 --
 -- Parameters:
 --   :subscription_id  integer

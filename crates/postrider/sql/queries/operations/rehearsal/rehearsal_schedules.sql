@@ -1,4 +1,5 @@
--- Reads the next schedules of a job kind.
+-- Reads the next 100 schedules of a job kind by id, so that a rehearsal can try new code on their
+-- arguments.
 --
 -- Parameters:
 --   :names     text[]  the kind's name, and its former names

@@ -1,4 +1,5 @@
--- Lists the open waits of a job that will not run before one of them ends.
+-- Lists a job's open sleeps and waits, provided that the job is suspended until one of them ends. A
+-- rehearsal, which tries new code on the unfinished jobs, compares them with those of that code.
 --
 -- Parameters:
 --   :id  bigint  the job
@@ -17,5 +18,6 @@ select o.name::text collate "default" as name, o.kind, o.type::text collate "def
   o.subject, o.selection, j.due_at <= now() as is_due
 from open o
 join {schema}.job j on j.id = :id
--- A job's due time is set a moment after the deadlines of its waits.
+-- A suspended job is due at about the first deadline of its waits. One that is due over a minute
+-- earlier has another reason to run, such as a retry.
 where j.state = 'pending' and j.due_at > (select min(e.due_at) from open e) - interval '1 minute'

@@ -1,4 +1,6 @@
--- The result of the first request with a key.
+-- Reads the result of the first request with an idempotency key, to answer a repeat. `is_same` is
+-- false if that request differed from this one. `made` is the id of the object that it created, and
+-- `result` is set for an enqueue.
 --
 -- Parameters:
 --   :key_hash      bytea

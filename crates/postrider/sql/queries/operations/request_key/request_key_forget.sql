@@ -4,7 +4,9 @@
 --   :rows_max    bigint
 --   :scan_bound  timestamptz  the `bound` that the last chunk returned, or null for the first
 --
--- Indexes: request_key_age, request_key_pkey. One row.
+-- Indexes: request_key_age, request_key_pkey.
+--
+-- One row. `looked_at` counts the deleted keys, and `bound` is the time of the oldest of them.
 with gone as (
   delete from {schema}.request_key k
   where k.hash = any(array(

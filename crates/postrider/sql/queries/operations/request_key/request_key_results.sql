@@ -1,4 +1,5 @@
--- What requests with idempotency keys have created.
+-- Finds what requests with idempotency keys have created, for the search by such a key. `events`
+-- has the seqs of the events, and `jobs` the ids of the jobs.
 --
 -- Parameters:
 --   :event_ids   uuid[]

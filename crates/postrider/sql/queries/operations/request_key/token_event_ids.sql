@@ -1,5 +1,9 @@
--- Whether an idempotent request's event ids derive from the token's id instead of its name. They do
--- if the name-based ids predate this token, or if the request has already used the token-based ids.
+-- Chooses the event ids of a request with an idempotency key. They normally derive from the key and
+-- the token's name. But an earlier token of that name may have used the same key, and this request
+-- would then be taken for a repeat.
+--
+-- `by_token` says to use the ids that derive from the token's id instead. It is true if the ids by
+-- name were used before this token was created, or if the ids by token are in use already.
 --
 -- Parameters:
 --   :ids_by_name   uuid[]   derived from the token's name

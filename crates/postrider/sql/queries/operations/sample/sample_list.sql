@@ -1,4 +1,5 @@
--- The last sample in each interval of `:step_us`, in order.
+-- Lists the last sample in each interval of `:step_us` microseconds, oldest first, for the charts.
+-- `sample_take` describes the columns.
 --
 -- Parameters:
 --   :since    timestamptz

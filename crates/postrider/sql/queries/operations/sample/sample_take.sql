@@ -1,13 +1,24 @@
--- Stores the current ten-second sample. Its totals come from sequences and the server's statistics,
--- so few rows are read: the unfinished batches, and the table `job` while it is at most 8 MiB.
+-- Stores the current ten-second *sample*, a row of figures for the charts. `owed` and `unfinished`
+-- count the events and jobs that there are now. The other counts are running totals, so that the
+-- difference between two samples gives a rate:
+--
+--   recorded, enqueued  the last seq of an event, and the last id of a job
+--   completed           the rows of completed jobs, where a batch is one row
+--   batched             the further jobs of those batches
+--   failed              the logged attempts, including those that merely snoozed
+--   failures            the attempts that really failed
+--
+-- The totals come from sequences and the server's statistics, so few rows are read: the unfinished
+-- batches, and the table `job` while it is at most 8 MiB.
 --
 -- Parameters:
 --   :owed         bigint  the number of owed events
 --   :owed_age_ms  bigint  the age of the oldest
 --   :count_max    bigint  from this count on, `:owed` is only a lower bound
 --
--- One row: whether any alert may have to be cleared, sent or deleted, and whether this minute lacks
--- its sample of the lags. No row: another process stored the sample.
+-- One row. `has_alerts` says that an alert may have to be cleared, sent or deleted, and
+-- `lacks_lags` that `subscription_sample_take` has not run in this minute. No row: another process
+-- stored the sample.
 with moment as materialized (
   select date_bin(
     '10 seconds', clock_timestamp() + :clock_shift * interval '1 microsecond', 'epoch') as at

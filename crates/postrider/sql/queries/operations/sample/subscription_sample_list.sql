@@ -1,6 +1,9 @@
--- A subscription's figures for the last `:steps` intervals of time, the current one included, in
--- order. An unknown figure is null. `seconds` is the part of an interval that its counts cover.
--- The counts are unknown if a sample `is_partial`: a release that counts nothing also ran jobs.
+-- Lists a subscription's figures for the last `:steps` intervals of time, oldest first, up to the
+-- current one. `seconds` is the part of an interval that its counts cover. `mean_ms` and
+-- `longest_ms` are durations of attempts, and `lag_ms` is the highest measured age of a due job.
+--
+-- An unknown figure is null. The counts are unknown if a sample `is_partial`, which means that an
+-- older release, which counts nothing, also ran the subscription's jobs.
 --
 -- Parameters:
 --   :name      text    of the subscription

@@ -1,4 +1,5 @@
--- Stores the lag of each subscription with a due job. Rows are locked in key order.
+-- Stores the *lag* of each subscription with a due job: how long its oldest due job has been due.
+-- Rows are locked in key order.
 --
 -- Parameters:
 --   :always  boolean  whether to measure even if this minute has its sample
@@ -13,7 +14,8 @@ with moment as materialized (
       select from {schema}.subscription_sample s where s.subscription_id = 0 and s.at = b.at)
 ),
 
--- The lag of each subscription, which is the age of its oldest due job.
+-- The lag of each subscription. job_next is sorted by priority before due time, so each priority is
+-- probed, from the first that has a job. A subscription without jobs thus costs one probe.
 measured as materialized (
   select s.id, m.at, coalesce(extract(epoch from m.now - oldest.due_at) * 1000, 0)::bigint as lag_ms
   from moment m, {schema}.subscription s,

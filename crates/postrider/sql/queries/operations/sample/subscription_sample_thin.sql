@@ -1,6 +1,6 @@
--- Merges samples into 15 minutes after an hour, and into 90 minutes after a day, which leaves a
--- subscription about 270 rows. One process does this at a time, because two concurrent merges could
--- deadlock.
+-- Merges samples of one minute into samples of 15 minutes after an hour, and into samples of 90
+-- minutes after a day, which leaves a subscription about 270 rows. One process does this at a time,
+-- because two concurrent merges could deadlock.
 --
 -- Parameters:
 --   :rows_max  bigint  the most rows of each length

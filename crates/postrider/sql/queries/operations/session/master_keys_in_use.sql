@@ -5,7 +5,8 @@
 --
 -- Indexes: session_live, and endpoint_secret_pkey for the newest 1,000 secrets; source and
 -- subscription are small.
--- Always one row.
+-- Always one row. `engines_have_none` says that engines are running, and that all are known to have
+-- no key.
 with engine as (
   select s.master_key_ids
   from {schema}.session s

@@ -1,6 +1,6 @@
 -- Tells whether subscriptions and job kinds have nothing that runs or could start now. It is one
 -- statement, so that work cannot slip from a table not yet read to one already read. It is meant
--- for tests, and uses no scan bounds.
+-- for tests, so it does not limit how many rows it reads.
 --
 -- Parameters:
 --   :names        text[]   the subscriptions and kinds
@@ -29,7 +29,8 @@ select not (:counts_owed
     and exists (
       select from {schema}.fanout_failure f where f.last_error is null and not f.is_behind))
 
-  -- No event awaits its listing, no group is being cancelled, and no wait has a wake-up.
+  -- No fanned-out event is still to be listed for waits, no group is being cancelled, and no wait
+  -- has a wake-up.
   and not exists (select from {schema}.wait_feed)
   and not exists (select from {schema}.job_group g where g.cancel_from is not null)
   and not (:counts_owed and exists (select from {schema}.wait_call))

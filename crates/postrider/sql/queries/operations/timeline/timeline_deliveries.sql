@@ -1,12 +1,13 @@
 -- The jobs that deliver some events: those of their fan-outs and replays, and their webhooks.
 --
 -- No index finds a webhook's job by its event alone. So this tries the endpoints that may have got
--- the event, as `trail_endpoints` does. `has_untried_endpoints` says that the tenant has more.
+-- the event, as `trail_endpoints` does. `has_untried_endpoints` says that the event's tenant has
+-- more than `:endpoints_max`, so that deliveries may be missing.
 --
 -- Parameters:
 --   :seqs            bigint[]
 --   :times           timestamptz[]  when each of these events occurred
---   :endpoints_max   bigint         the most endpoints to try for an event, from each source
+--   :endpoints_max   bigint         the most endpoints to try for an event, from each list below
 --   :deliveries_max  bigint         the most jobs of each event
 --
 -- Indexes: the primary keys of event, fanout and replay_job, an_endpoint_has_a_glob_once,

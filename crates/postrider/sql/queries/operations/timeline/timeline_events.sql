@@ -1,4 +1,9 @@
--- The newest events with a subject, and how far back the search went.
+-- Lists the newest events with a subject, for that subject's timeline. Each row also says how far
+-- back the search went: `down_to` and `looked_back_to` are the seq and time of the oldest event
+-- that it could read, and `is_indexed` says whether the optional index exists.
+--
+-- `is_incoming` marks an event that a source has sent. `watched_table`, `operation` and
+-- `changed_columns` describe an event of a watch.
 --
 -- Parameters:
 --   :subject   text
@@ -20,7 +25,8 @@ search as materialized (
      where not i.is_indexed and e.seq < :before
      order by e.seq desc offset :scan_max limit 1)
     union all
-    -- Other tenants may have any number of events with this subject.
+    -- With the index, a bound is needed only for one tenant's events, because the scan may have to
+    -- skip any number of other tenants' events with this subject.
     (select e.seq, e.occurred_at
      from {schema}.event e
      where i.is_indexed and :tenant is not null and e.subject = :subject and e.seq < :before

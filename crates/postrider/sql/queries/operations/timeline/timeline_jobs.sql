@@ -11,7 +11,8 @@ select j.id, j.event_seq, j.tenant, j.key, j.created_at, j.finished_at, j.attemp
   -- The row without a name is the job's record, and no step.
   (select true from {schema}.job_step x where x.job_id = j.id and x.name > '' limit 1) is true
     as has_steps,
-  -- A timer's job is listed where it was first set, which may be long before it runs.
+  -- A timeline lists a timer's job at the time when it was first set, which may be long before it
+  -- runs. So `timer` says when it started, or else when it is due.
   case when j.headers ? 'postrider-timer' then coalesce(
     'started ' || to_char(j.started_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"'),
     'due ' || to_char(j.due_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"'))

@@ -1,5 +1,6 @@
--- The newest jobs that were enqueued with a key. Children are left out if their parent has that key
--- or subject too, because its step stands for them.
+-- Lists the newest jobs that were enqueued with a key, for a timeline. A child is left out if its
+-- parent has the same key, or delivers an event with that subject, because the timeline then shows
+-- the child as a step of the parent. `is_cut` says that `:scan_max` was reached.
 --
 -- Parameters:
 --   :key       text
@@ -24,7 +25,7 @@ select (select count(*) from keyed) = :scan_max as is_cut,
   array(
     select k.id
     from (select id from keyed where id < :before order by id desc offset 0) k
-    -- The job is not a child of a parent with the same key or subject.
+    -- The subquery is true for a child that is left out, and null for a job that is no child.
     where (
       select :key = case
         when parent.event_seq is null then parent.key

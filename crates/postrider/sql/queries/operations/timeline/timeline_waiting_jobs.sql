@@ -1,4 +1,6 @@
--- The newest jobs that wait or have waited for a subject, and how far back the search went.
+-- Lists the newest jobs that wait or have waited for a subject, for that subject's timeline.
+-- `down_to` is the lowest job id that the search could read, and `is_indexed` says whether the
+-- optional index exists.
 --
 -- Parameters:
 --   :subject   text

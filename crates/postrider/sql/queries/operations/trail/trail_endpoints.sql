@@ -1,6 +1,13 @@
--- Endpoints with their newest delivery of an event, and their settings at a given time. The
--- conditions mirror those of endpoint_expand, and rely on endpoint_type keeping the rows of
--- internal types and of globs that are no longer used.
+-- Lists endpoints for an event's trail, each with its newest delivery of the event. To explain a
+-- missing delivery, it also gives the endpoint's settings at a given time, and these flags:
+--
+--   is_later                       the endpoint was created after that time
+--   has_changed                    its settings have changed since
+--   matches_type, matches_subject  those settings match the event's type, and its subject
+--   is_filtered                    there is no job although they match, and the filter says no
+--
+-- The conditions mirror those of `endpoint_expand`. They rely on `endpoint_type` keeping the rows
+-- of internal types and of globs that are no longer used.
 --
 -- Parameters:
 --   :seq             bigint       of the event
@@ -49,7 +56,7 @@ candidate as (
 ),
 
 -- Each candidate's settings at `:settings_at`, whether they match the event, and its newest job for
--- the event. `is_later` says that the endpoint was created after that time.
+-- the event.
 described as materialized (
   select c.id, n.url, delivery.job_id,
     config.globs, config.tenant, config.filter, config.disabled_reason,

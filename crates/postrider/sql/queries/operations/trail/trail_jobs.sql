@@ -1,4 +1,4 @@
--- The progress of jobs.
+-- Reads the progress of the jobs in an event's trail. `shown` is the displayed state.
 --
 -- Parameters:
 --   :job_ids  bigint[]

@@ -1,6 +1,6 @@
--- The subscriptions that exist or got a job for an event, with their settings at its fan-out.
--- `is_later` says that a subscription was created after the fan-out, and `has_changed` that its
--- settings have changed since.
+-- Lists the subscriptions for an event's trail, with their settings at its fan-out. A deleted one
+-- is listed only if it got a job for the event. `is_later` says that a subscription was created
+-- after the fan-out, and `has_changed` that its settings have changed since.
 --
 -- Parameters:
 --   :seq              bigint       of the event
@@ -8,7 +8,7 @@
 --   :routing_version  bigint       of the fan-out, or null for the current settings
 --
 -- Indexes: the primary keys of fanout and replay_job, routing_history_of_row.
--- One row for each job.
+-- One row for each job, and one with a null `job_id` for a subscription that got none.
 -- No row: there are no subscriptions.
 select s.name,
   s.deleted_at is not null as is_deleted,

@@ -3,7 +3,8 @@
 -- `job_selection` declares the parameters. Indexes: the primary key of job_history and
 -- job_history_batches, a range in each partition.
 --
--- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
+-- Always one row. `looked_at` counts the jobs of the chunk, and `changed` the selected ones. The
+-- next chunk starts after `last_id`, which is null if no job was left to scan.
 --
 -- `selected_finished` gives `scanned`, the whole chunk, and `picked`, its selected jobs.
 with {selected_finished}

@@ -1,10 +1,12 @@
--- Deletes the selected finished jobs of a chunk ahead of their retention. A unique key is handled
--- according to its job's final state, as when a partition is dropped.
+-- Deletes the selected finished jobs of a chunk ahead of their retention. A unique key may outlast
+-- its job. If that job did not complete, the key notes how it ended, as when a partition is
+-- dropped.
 --
 -- `job_selection` declares the parameters. Indexes: the primary key of job_history and
 -- job_history_batches, a range in each partition.
 --
--- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
+-- Always one row. `looked_at` counts the jobs of the chunk, and `changed` those that were deleted.
+-- The next chunk starts after `last_id`, which is null if no job was left to scan.
 -- `locked_by_others` lists the jobs that were skipped.
 --
 -- `selected_finished` gives `scanned`, the whole chunk, and `picked`, its selected jobs.
@@ -40,7 +42,7 @@ changed as (
   returning h.id, h.state, h.origin
 ),
 
--- Notes in each key how its job ended, unless it completed.
+-- Notes in each key how its job ended, unless it completed, because the history can no longer tell.
 noted as (
   update {schema}.unique_key u
   set ended_as = c.state

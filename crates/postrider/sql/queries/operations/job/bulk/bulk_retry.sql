@@ -7,8 +7,9 @@
 -- `job_selection` declares the others. Indexes: the primary key of job_history and
 -- job_history_batches, a range in each partition.
 --
--- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
--- `lanes` lists the lanes that `lanes_free` must recheck.
+-- Always one row. `looked_at` counts the jobs of the chunk, and `changed` those that were retried.
+-- The next chunk starts after `last_id`, which is null if no job was left to scan. `lanes` lists
+-- the lanes that `lanes_free` must recheck.
 --
 -- `selected_finished` gives `scanned` and `picked`. `retry_jobs` calls each job `h`, and gives
 -- `retried`.

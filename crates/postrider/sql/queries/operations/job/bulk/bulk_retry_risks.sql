@@ -1,10 +1,11 @@
 -- Counts what an operator should know before a bulk retry. `left_out` counts the selected jobs that
--- the retry does not take. Of the others, it counts:
+-- the retry does not take, as the part `is_left_out` decides. Of the others, it counts:
 --
 --   discard_events, cancel_events  those whose end has been recorded as an event
---   left_children                  the children whose parent has moved on
---   the columns of `end_risks`
---   risky_children                 their children, as that part describes
+--   left_children                  the children whose result no parent will take any more
+--   out_of_order                   those whose key's later jobs have not waited for them
+--   expired, superseded            those that expired, and those that were replaced or obsolete
+--   risky_children                 their children, as the part of that name describes
 --   cancelled, scheduled           if no state is selected: the jobs in these states, because the
 --                                  operator may not expect a retry to take them
 --
@@ -16,6 +17,8 @@
 --
 -- Always one row.
 with children as (
+  -- Whether any job is a child, which is a group member with a `place`. If none is, the checks
+  -- that concern children are skipped.
   select exists (select from {schema}.group_member m where m.place is not null) as exist
 ),
 

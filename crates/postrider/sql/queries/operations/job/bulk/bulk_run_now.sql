@@ -2,7 +2,8 @@
 --
 -- `job_selection` declares the parameters. Indexes: job_pkey and job_batches, a range of each.
 --
--- Always one row. `last_id` is where the next chunk starts, or null if no job was left to scan.
+-- Always one row. `looked_at` counts the jobs of the chunk, and `changed` those that were made due.
+-- The next chunk starts after `last_id`, which is null if no job was left to scan.
 -- `locked_by_others` lists the jobs that were skipped.
 --
 -- `selected_unfinished` gives `scanned`, the whole chunk, and `picked`, its selected jobs.
