@@ -1,4 +1,4 @@
--- Finds a lease whose session has ended.
+-- Finds a lease whose session has ended, which shows that the rescue has work.
 --
 -- Takes:
 --   {ended_within_us}  the longest time since the session ended

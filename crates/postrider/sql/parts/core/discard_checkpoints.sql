@@ -1,6 +1,7 @@
--- Discards the relays' checkpoints that come from another server, as those in a restored dump do.
--- With such a checkpoint, a relay would wait for a transaction that this server has not begun, and
--- would skip events.
+-- Discards the relays' checkpoints that come from another server, as those in a restored dump do. A
+-- *checkpoint* tells a relay where to start its scan for owed events, and which open transactions
+-- may still commit events below that. With one from another server, a relay would wait for a
+-- transaction that this server has not begun, and would skip events.
 --
 -- `session.floor` stores the checkpoint, in the form that the part `watermark_of` describes. It is
 -- from another server if it names a transaction id that this server has not assigned yet.

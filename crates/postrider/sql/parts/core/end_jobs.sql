@@ -17,7 +17,7 @@
 --   {session} = null                       the session that ran the job
 --   {started_at} = j.started_at
 --   {attempt} = j.attempt
---   {attempts_before} = j.attempts_before
+--   {attempts_before} = j.attempts_before  the earlier attempts that no longer count
 --   {whole_batches} = false                whether a batch's row ends with all its jobs
 --
 -- Gives an insert, to which `returning` may be added.

@@ -23,8 +23,9 @@
 --
 -- Gives CTEs, of which the last is `summary`: the row of the part `fanout_summary`.
 
--- Groups the subscriptions that neither filter nor coalesce. An *audience* is those with the same
--- types and tenant, which therefore get the same events. Its id is that of its first member.
+-- Groups the subscriptions that neither filter nor coalesce (`not selects`). An *audience* is the
+-- subscriptions with the same types and tenant, which therefore get the same events. Its id is the
+-- lowest id of its members.
 audiences as materialized (
   select min(c.subscription_id) as id, c.types, c.tenant, array_agg(c.subscription_id) as members
   from (

@@ -1,5 +1,6 @@
 -- Decides whether a retry would run a finished job out of order. That is so if its subscription is
--- ordered and no lane is parked for the job, because the later jobs of its key then did not wait.
+-- ordered, which `lane_on_failure` shows, and no lane is held for the job. The later jobs of its
+-- key then did not wait for it.
 --
 -- Takes:
 --   {job}  a row of `job_history` that has not completed

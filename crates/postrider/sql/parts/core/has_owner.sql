@@ -1,5 +1,5 @@
--- Decides whether a stream has an owner: a live session that has not released it. A release sets
--- `rank` to null.
+-- Decides whether a stream has an owner: a live session that has not released it. `rank` is what
+-- the owner has bid for the stream, and releasing the stream sets it to null.
 --
 -- Takes:
 --   {stream}  the alias of a row of `stream`

@@ -1,7 +1,9 @@
 -- Decides whether pending jobs can be counted from the index job_next alone, which is ten times
--- cheaper than reading their rows. The count is the number of index entries less the running jobs.
+-- cheaper than reading their rows. The index has entries for running jobs too, so the caller
+-- subtracts those that it has found through the leases.
 --
--- - `is_bound`: that count is a lower bound, because all running jobs are known.
+-- - `is_bound`: that count is a lower bound, because the leases list at most `ids_max` jobs, and so
+--   all running jobs were found.
 -- - `is_exact`: it is exact, because there is also no batch, whose one entry stands for many jobs.
 --
 -- Takes:

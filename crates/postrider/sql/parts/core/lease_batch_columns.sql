@@ -1,4 +1,6 @@
--- What the engine reads of a leased row of a batched subscription, with the lists of its jobs.
+-- The columns that the engine reads of a leased row of a batched subscription. The row may store
+-- several jobs, so `ids`, `seqs`, `times` and `key_lanes` are arrays with an element for each: the
+-- job's id, the seq and time of its event, and the id of its key's lane.
 --
 -- Takes:
 --   {row}        the alias of a row of `job`

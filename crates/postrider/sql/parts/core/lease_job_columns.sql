@@ -8,7 +8,8 @@
 --   {subscription}        the alias of its subscription, whose columns may be null
 --   {with_large} = false  whether to read a payload of any size
 --
--- Gives a select list.
+-- Gives a select list. `is_expired` says that the job was claimed at or after its deadline to
+-- start, and is null if it has none.
 {job}.id, {job}.subscription_id, {job}.attempt, {job}.extra_attempts, {job}.attempts_before,
 {job}.lease_token, {job}.origin::text as origin, {job}.priority, {job}.due_at, {job}.started_at,
 {job}.lane_id, {job}.place, {job}.crashes, {job}.key as job_key,

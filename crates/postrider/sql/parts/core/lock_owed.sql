@@ -6,8 +6,8 @@
 --   {above}       the scan starts after this seq
 --   {events_max}  the most events to lock
 --
--- Gives a query for `(address, seq, occurred_at)`. An owed row is never updated, so its address is
--- stable while it is locked. Index: owed_pkey from the bound.
+-- Gives a query for `(address, seq, occurred_at)`. The address is the row's `ctid`. An owed row is
+-- never updated, so its address is stable while it is locked. Index: owed_pkey from `above`.
 select o.ctid as address, o.seq, o.occurred_at
 from {schema}.owed o
 where o.seq > {above}

@@ -4,7 +4,8 @@
 --   {is_own}       a condition: whether the process runs the jobs of the subscription `s`
 --   {with_others}  whether to include the other subscriptions
 --
--- Gives the CTEs `active` and `next_job (id, is_own, at)`.
+-- Gives the CTEs `active` and `next_job (id, is_own, at)`. Both have a row for each of these
+-- subscriptions that is neither paused nor deleted. `at` is when it next has a job to start.
 --
 -- Indexes: job_next, lane_turn and lane_call_due for each subscription.
 
@@ -20,8 +21,9 @@ active as materialized (
     and ({with_others} or o.is_own)
 ),
 
--- With lanes, the time is that of the earliest turn or wake-up. Without, it is the earliest due
--- time among the four priorities. It is null if the subscription has nothing to start.
+-- With lanes, the time is that of the earliest wake-up or *turn*, which is the time from which a
+-- claim may serve a lane. Without lanes, or while the jobs move to newly defined ones, it is the
+-- earliest due time among the four priorities. It is null if the subscription has nothing to start.
 next_job as materialized (
   select s.id, s.is_own,
     case

@@ -1,4 +1,5 @@
--- The microseconds from a time until the next turn of a lane after it.
+-- The microseconds from the time `after` until the next turn of a lane of some subscriptions. A
+-- lane's *turn* is the time from which a claim may serve it.
 --
 -- Takes:
 --   {subscriptions}  an integer[]

@@ -1,5 +1,6 @@
--- The event types that go to an ordered subscription, which is one with a policy for failures in a
--- lane. Only their events must be fanned out in the order of `seq` within each tenant and key.
+-- The event types that go to an ordered subscription. Their events must be fanned out in the order
+-- of `seq` within each tenant and key, which other events need not. A subscription is ordered if it
+-- has a policy for failures in a lane, `lane_on_failure`.
 --
 -- Gives the CTE `ordered_types (type)`.
 ordered_types as materialized (

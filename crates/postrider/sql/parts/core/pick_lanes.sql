@@ -1,5 +1,5 @@
--- Chooses the subscription that a claim in lanes serves: the one whose lane has waited longest for
--- its turn. `claim_lanes` explains the terms.
+-- Chooses the subscription that a claim in lanes serves: the one with the earliest turn that has
+-- come. A lane's *turn* is the time from which a claim may serve it; see `claim_lanes`.
 --
 -- Takes:
 --   {session}        the session that claims

@@ -17,7 +17,7 @@
 --   :lane_on_failure   text      the failure policy of ordered lanes, or null for unordered ones
 --   :lane_rate_jobs    integer   the most jobs that start in a lane within `lane_rate_per_ms`
 --   :lane_rate_per_ms  bigint
---   :settings          jsonb     the sink's settings, sealed
+--   :settings          jsonb     the sink's settings, whose secrets are encrypted
 --   :custom_sink       text      the name of a custom sink, or null
 --   :batch_max         integer   the most events in a batch, or null
 --   :is_pipelined      boolean   whether a claim takes several jobs of a key

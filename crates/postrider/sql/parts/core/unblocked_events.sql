@@ -1,5 +1,6 @@
--- Finds the events that were set behind a failing event of their key, and have nothing left to wait
--- for. Only the first waiting event of each key, its *head*, is looked at.
+-- Finds the events whose fan-out has waited for a failing event of their key, and that have nothing
+-- left to wait for. A waiting event has a row in `fanout_failure` with `is_behind`. Of each key,
+-- only the first waiting event, its *head*, is looked at.
 --
 -- Takes:
 --   {types}     the CTE of the part `ordered_types`

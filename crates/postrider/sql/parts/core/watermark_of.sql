@@ -1,4 +1,5 @@
--- The watermark in this statement's snapshot: no event is owed at or below it.
+-- The *watermark* in this statement's snapshot: a seq at or below which no event is owed. A scan of
+-- `owed` can start there.
 --
 -- Takes:
 --   {checkpoint}  the relay's checkpoint: [watermark, xid, seq, xid, seq, ...]

@@ -1,5 +1,6 @@
--- Tells the core's poll, and a fleet's visit, when each loop of an engine next has work. That
--- includes the loops of schedules, replays, waits and groups.
+-- Tells when each loop of an engine next has work, including the loops of schedules, replays, waits
+-- and groups. The core reads that in statements such as `engine_poll`, and a fleet when it checks a
+-- database for work.
 --
 -- Takes:
 --   {sinks}                      the sinks that the process delivers to, a text[]

@@ -1,4 +1,5 @@
--- Tells timers about steps: whether a job has stored one. The row without a name is no step.
+-- Tells timers about steps: whether a job has stored one. A row of `job_step` with an empty name is
+-- no step, but has data about the whole job, such as its progress.
 --
 -- Takes:
 --   {job_id}  the job

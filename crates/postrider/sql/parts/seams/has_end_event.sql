@@ -1,5 +1,6 @@
--- Tells the core about steps: whether a job already has a discard event, or a cancel event. The
--- part `note_end_event` stores the event's id in the job's row without a name.
+-- Tells the core about steps: whether the event that reports a job's discard, or its cancellation,
+-- has already been recorded. The part `note_end_event` stores the event's id in the job's row of
+-- `job_step` with an empty name.
 --
 -- Takes:
 --   {job}           a row with `id`

@@ -1,4 +1,5 @@
--- Tells unique jobs about steps: whether a job has stored any. Its row without a name is no step.
+-- Tells unique jobs about steps: whether a job has stored any. A row of `job_step` with an empty
+-- name is no step, but has data about the whole job, such as its progress.
 --
 -- Takes:
 --   {job_id}

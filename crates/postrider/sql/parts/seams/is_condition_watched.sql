@@ -1,6 +1,7 @@
--- Tells waits about watches: whether a watch records events that wake a step which waits for a
--- condition. Each placeholder in the watch's subject, such as a column's name in braces, matches
--- any text. Timers are rows of `watch` too, but record no events.
+-- Tells waits about watches: whether a step that waits for a condition can be woken by the events
+-- of some watch. The watch must record a type for which the step waits (`hears_type`), with the
+-- step's subject. Each placeholder in the watch's subject, such as a column's name in braces,
+-- matches any text. Timers are rows of `watch` too, but record no events.
 --
 -- Takes:
 --   {step}  a row of `job_step`

@@ -1,5 +1,5 @@
 -- Tells waits about incoming webhooks: whether a type or glob can match the events of an existing
--- source.
+-- source. It can if it names that source, or has a wildcard in the place of the name.
 --
 -- Takes:
 --   {type}         the type or glob

@@ -1,5 +1,6 @@
--- Lets the core store the id of a job's discard or cancel event among its steps, in the row without
--- a name. That row outlasts a retry.
+-- Lets the core note that it has recorded the event which reports a job's discard or cancellation.
+-- The event's id is stored in the job's row of `job_step` with an empty name. That row is no step,
+-- and outlasts a retry. An id that is already stored stays.
 --
 -- Takes:
 --   {job}           a row with `id` and `tenant`

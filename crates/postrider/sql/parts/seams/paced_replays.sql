@@ -5,7 +5,7 @@
 -- Takes:
 --   {relays}  whether the process runs a relay, without which it advances no replay
 --
--- Gives a query for the due time and that decision.
+-- Gives a query with a row for each such replay: its due time, and whether to wait for it.
 select r.due_at, r.advanced_at > {now} - interval '3 seconds'
 from {schema}.replay r
 where {relays} and r.finished_at is null and r.paused_at is null

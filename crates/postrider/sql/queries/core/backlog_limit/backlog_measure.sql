@@ -3,8 +3,9 @@
 -- Parameters:
 --   :always  boolean  whether to measure even before that is due
 --
--- Always one row.
--- The function measures if that is due at the given time, and at 'infinity' it always is.
+-- The function measures if that is due at the time which it is given, as it is at 'infinity'.
+--
+-- Always one row: whether any limit exists.
 select {schema}.measure_backlogs(
   case when :always then 'infinity' else clock_timestamp() end
 ) as has_limits

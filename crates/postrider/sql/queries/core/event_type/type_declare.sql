@@ -14,8 +14,9 @@ insert into {schema}.event_type as t (
   type, description, exposure, version, schema, schema_check, broken, texts, rules
 )
 select d.type, d.description, d.exposure::{schema}.exposure, d.version, d.schema, d.schema_check,
-  -- A compiled schema has three members: one path that matches any violation, the limits on the
-  -- length of texts, and the rules one by one.
+  -- A compiled schema has three members, which fill the last three columns. `broken` is one path
+  -- that matches any violation, `texts` has the limits on the length of texts, and `rules` has the
+  -- rules one by one.
   (c.rules ->> 'any')::jsonpath, nullif(c.rules -> 'texts', '[]'), c.rules -> 'each'
 from unnest(
   :types::text[], :descriptions::text[], :exposures::text[], :versions::integer[],

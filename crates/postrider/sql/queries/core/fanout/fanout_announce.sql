@@ -1,12 +1,15 @@
--- Notifies the other processes of a `fanout_single`, and tells whether another event is owed. The
--- other fan-outs notify in their own transaction.
+-- Notifies the other processes that `fanout_single` has fanned out an event, and tells whether
+-- another event is owed. The other fan-outs notify in their own transaction.
 --
--- All transactions that notify must wait for one lock when they commit. The statement therefore
--- turns off the short lock timeout of the leader's connection.
+-- It runs on the connection of the *leader*, which is the relay that writers wake. That connection
+-- has a short lock timeout. The statement turns it off, because a transaction that notifies must
+-- wait for a server-wide lock when it commits.
+--
+-- Nothing is sent once the notification queue is half full, because a full one fails the commit.
 --
 -- Parameters:
 --   :payload  text    a fixed word, never data
---   :above    bigint  the watermark
+--   :above    bigint  the scan for an owed event starts after this seq
 --
 -- Index: owed_pkey. Always one row.
 -- Frequent: keeps its plan behind a pooler.

@@ -11,9 +11,10 @@
 --   :subscriptions  integer[]  those for which that worker is idle and has slots; a queue that
 --                              it knows to be paused has none
 --
--- Returns the started jobs in the columns of `lease_jobs`, or one row without a job. If the jobs
--- exceed 8 kB, only the lease is returned: a backend sends larger output before the commit, so a
--- stalled relay would keep its locks.
+-- Returns the started jobs in columns like those of `lease_jobs`, or one row without a job. Each
+-- row also has `jobs`, the number of jobs created, and `last_seq`, the event's seq. If the started
+-- jobs exceed 8 kB, the row has their lease instead of them: a backend sends larger output before
+-- the commit, so a stalled relay would keep its locks.
 --
 -- The relay notifies other processes afterwards, with `fanout_announce`. A notification here would
 -- slow the commit, and would reach this process before the response.

@@ -4,7 +4,10 @@
 --   :event_id      uuid
 --   :subscription  text  the subscription's name
 --
--- Indexes: event_by_id, the primary keys of fanout and the job tables. No row: no such event.
+-- Indexes: event_by_id, the primary keys of fanout and the job tables.
+--
+-- One row: whether the event is `fanned` out, whether the subscription exists, and the job's id and
+-- state. Those two are null if the event has no job for the subscription. No row: no such event.
 select f.seq is not null as fanned,
   s.id is not null as subscription_known,
   g.job_id,

@@ -1,9 +1,9 @@
--- Notifies the workers that jobs may be due, if several were added since the caller last looked.
--- The caller is the leader among the relays. It does this for the writers, which send no
--- notifications while the leader does not hold the wake lock.
+-- Notifies the workers that jobs may be due, on behalf of the writers that have enqueued them.
+-- Writers notify only while the leading relay holds an advisory lock, the *wake lock*. That relay
+-- runs this statement while it does not hold the lock, as when jobs arrive densely.
 --
 -- Parameters:
---   :id_min  bigint  the newest job must have at least this id
+--   :id_min  bigint  notifies only if a job has drawn this id or a higher one
 --
 -- Always one row, with the newest id that was drawn.
 select s.last_value as newest_id,

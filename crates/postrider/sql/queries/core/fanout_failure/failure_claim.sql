@@ -4,7 +4,7 @@
 -- Parameters:
 --   :base_delay_us  bigint    the delay before the next attempt; it doubles with each attempt, at
 --                             most ten times
---   :tried_seqs     bigint[]  the events already tried in this round, which are skipped even if due
+--   :tried_seqs     bigint[]  the events that the relay has just tried; skipped even if due
 --
 -- Indexes: fanout_failure_due, fanout_failure_behind.
 -- Always one row: the event, or null if none is due, and whether any event waits behind a failed

@@ -1,5 +1,5 @@
--- Records the error of an attempt to fan out an event, and poisons the event after its last
--- attempt. Returns whether the event is poisoned.
+-- Records the error of an attempt to fan out an event. After its last attempt the event is
+-- *poisoned*: it is not tried again until an operator requeues it. Returns whether it is poisoned.
 --
 -- Parameters:
 --   :seq           bigint

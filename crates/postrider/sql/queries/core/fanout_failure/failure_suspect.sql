@@ -1,5 +1,6 @@
--- Moves one owed event to fanout_failure and counts its first attempt. The statement commits before
--- the event is tried, so that the count survives a crash.
+-- Moves one owed event to fanout_failure and counts its first attempt. After a fan-out has failed,
+-- the relay tries events one by one in this way, to find the one at fault. The statement commits
+-- before the event is tried, so that the count survives a crash.
 --
 -- Parameters:
 --   :after           bigint  only an event with a higher seq

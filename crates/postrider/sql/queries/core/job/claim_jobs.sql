@@ -19,6 +19,7 @@
 --
 -- One row, with:
 -- - The lease and the policy. `lease_jobs` or `lease_batches` reads the jobs after the commit.
+-- - `first_due_at`, the earliest due time among the heads of the claimed priority.
 -- - The job itself, if the claim got only one small enqueued job with a stored idempotency key.
 --   That saves an idle worker the second read. Otherwise `id` is null.
 -- - `has_more`, which is false if another claim would find nothing in this snapshot.
@@ -107,7 +108,7 @@ leased as (
   returning token, {durable_commit} as durability
 ),
 
--- Starts the jobs, and yields the columns that a lone job needs.
+-- Starts the jobs, and yields the columns that the result has if just one job was claimed.
 running as (
   update {schema}.job j
   set state = 'running',
@@ -139,9 +140,10 @@ cross join lateral (
   from {schema}.subscription s
   where s.id = c.id
   offset 0) policy
--- The lone job is sent only if it fits the backend's 8 kB output buffer. A larger row would be sent
--- before the commit, and a client that stops reading would keep the jobs locked.
--- `pg_column_size` and `pg_column_compression` rule out large arguments before they are unpacked.
+-- Adds the job itself, if the claim got just one and it fits the backend's 8 kB output buffer. A
+-- larger row would be sent before the commit, and a client that stops reading would keep the jobs
+-- locked. `pg_column_size` and `pg_column_compression` rule out large arguments before they are
+-- unpacked.
 left join (select * from running limit 1) r on cardinality(c.ids) = 1
   and r.idempotency_key is not null
   and r.is_expired is not true

@@ -1,4 +1,5 @@
 -- Finds a predecessor of a debounced job: an unfinished job of the same key, with older arguments.
+-- An engine that does not wait for predecessors uses this to warn that the two jobs overlap.
 --
 -- Parameters:
 --   :job_id  bigint

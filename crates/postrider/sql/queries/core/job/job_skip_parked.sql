@@ -1,4 +1,5 @@
--- Notes that an operator has skipped the discarded job for which a key is parked.
+-- Notes that an operator has skipped the discarded job for which a key is *parked*, which means
+-- that the key's later jobs wait for the operator.
 --
 -- Parameters:
 --   :id  bigint  the job

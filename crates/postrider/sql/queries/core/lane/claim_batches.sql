@@ -1,5 +1,6 @@
 -- Claims due jobs of one batched subscription with order, and puts them under one new lease.
--- `functions/core/order/key_lanes.sql` explains how, and `claim_lanes` the terms.
+-- `functions/core/order/key_lanes.sql` explains how. A lane's *turn* is the time from which a claim
+-- may serve it; see `claim_lanes`.
 --
 -- Parameters:
 --   :session        uuid         the session that claims
@@ -13,8 +14,9 @@
 --
 -- Indexes: lane_turn, job_place_in_lane. The backlog behind a lane's first jobs is never read.
 --
--- Always one row, like that of `claim_lanes`. `has_series` says whether the lease may contain a
--- series: several consecutive jobs of one key. `lease_batches` reads the jobs after the commit.
+-- Always one row, like that of `claim_lanes`, except that `more` is 0. `lease_token` is null if no
+-- job was claimed. `has_series` says whether the lease may contain a series: several consecutive
+-- jobs of one key. `lease_batches` reads the jobs after the commit.
 -- Frequent: keeps its plan behind a pooler.
 with
 -- Gives the CTEs `pick`, the chosen subscription, and `moment`, the claim's time.

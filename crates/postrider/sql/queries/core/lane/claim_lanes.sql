@@ -5,8 +5,8 @@
 -- Terms:
 -- - A lane is the jobs of a subscription that share its limits, such as those of one tenant. Its
 --   row lists its running jobs. An ordered lane runs them one at a time, in the order of `place`.
--- - A held lane starts no job until it is released or a time has come: an operator has paused it,
---   or its first job has failed for good.
+-- - A held lane starts no job until it is released or a time has come, as when an operator has
+--   paused it or its first job was discarded. One that a failed job blocks still retries that job.
 -- - A lane's turn, `turn_at`, is the time from which a claim may serve it. That is when its next
 --   job is due, or later if the lane is held, is over its rate or has just been served. The turn of
 --   a full or empty lane is null. The earliest turn goes first, so that lanes alternate.

@@ -1,5 +1,7 @@
--- Finds why a lane is held, and by which job. An ordered lane whose first job cannot reach its sink
--- counts as held with the cause `failing`, although nothing is stored for it.
+-- Finds why a lane is held, and by which job. The cause, `held`, is 'paused' by an operator,
+-- 'blocked' by a failed job that is retried, 'parked' for a discarded job, or 'failing' because of
+-- the receiver. An ordered lane whose first job cannot reach its sink counts as 'failing', although
+-- nothing is stored for it.
 --
 -- Parameters:
 --   :subscription_id  integer

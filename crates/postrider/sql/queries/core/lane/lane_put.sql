@@ -22,7 +22,7 @@ set tenant = :tenant,
   rate_jobs = :rate_jobs,
   rate_per_ms = :rate_per_ms,
   version = l.version + 1,
-  -- Gives the lane a turn, at which the next claim applies the new limits.
+  -- Lets the next claim look at the lane, and so apply the new limits.
   is_full = false,
   served_at = now(),
   next_due_at = coalesce(l.next_due_at, now())

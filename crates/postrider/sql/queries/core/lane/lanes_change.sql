@@ -1,12 +1,18 @@
 -- Moves a chunk of jobs into their new lanes after their subscription's lane definition changed.
--- Running and locked jobs are only counted, in `left_over`; workers repeat this until none is left.
+-- That concerns the jobs up to the id `subscription.lanes_change_up_to`. Running and locked jobs
+-- stay where they are, so workers repeat this until none is left.
 --
 -- Parameters:
 --   :subscription_id  integer
 --   :after_id         bigint   the chunk starts after this job
 --   :jobs_max         bigint   the most jobs to scan
 --
--- Indexes: job_pkey, a range; event_is_one of the day's partition. Always one row.
+-- Indexes: job_pkey, a range; event_is_one of the day's partition.
+--
+-- Always one row:
+--   looked_at  the number of jobs in the chunk, of any subscription, and at most `:jobs_max`
+--   last_id    the id of the chunk's last row, or null if the chunk is empty
+--   left_over  the number of rows that should have moved, but could not
 with
 -- The subscription, if a change of its lanes is pending.
 changing as materialized (

@@ -7,7 +7,8 @@
 --
 -- Always one row: the larger of the two numbers deleted.
 with
--- The lanes of deleted subscriptions that have a turn or are held.
+-- The lanes of deleted subscriptions that are held, or have a time in `turn_at` at which a claim
+-- would serve them.
 lanes as materialized (
   select l.id
   from {schema}.subscription s

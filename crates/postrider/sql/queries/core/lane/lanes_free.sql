@@ -2,12 +2,13 @@
 -- running jobs are reread under the lane's lock, so this is idempotent and also covers jobs settled
 -- elsewhere.
 --
--- It also releases held lanes. A blocked lane is released once its failed job has finished, and a
--- parked lane once an operator has retried that job.
+-- It also releases held lanes. A lane is *blocked* while its failed job is retried, and is released
+-- once that job has finished. It is *parked* if the job was discarded, and is released once an
+-- operator has retried the job.
 --
--- A shared lane is never full, and gets a turn at once if jobs wait in it: their keys may be free
--- now. No lane of a stream is full either, because the stream's owner may take more jobs of a key
--- that is running.
+-- A lane is *full* if it runs as many jobs as it may, and claims then pass it over. A shared lane
+-- is never full, and is due at once if jobs wait in it: their keys may be free now. No lane of a
+-- stream is full either, because the stream's owner may take more jobs of a key that is running.
 --
 -- Parameters:
 --   :lanes  bigint[]  lanes that the caller has locked with `lanes_lock`
@@ -104,8 +105,8 @@ updated as (
     is_full = r.is_full,
     next_due_at = r.next_due_at,
     version = l.version + 1,
-    -- A lane that was full goes behind the waiting lanes. Turns thus only move forward, which the
-    -- scan bounds of claims rely on.
+    -- A lane that was full goes behind the waiting lanes. Its `turn_at`, from which claims may
+    -- serve it, thus moves forward. Claims rely on that, because their scans skip earlier times.
     served_at = case
       when l.is_full and not r.is_full then (select at from moment)
       else l.served_at

@@ -1,4 +1,5 @@
--- Finds the lanes of some leases, and those of the leases that have no job left (`emptied`).
+-- Returns two arrays: the `lanes` of some leases, and in `emptied` the tokens of those of the
+-- leases that have no job left.
 --
 -- The caller frees the slots of the lanes, and then deletes only the emptied leases. The others
 -- must stay: a job that another transaction is settling or rescuing may end after its lane was

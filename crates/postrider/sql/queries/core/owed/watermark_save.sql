@@ -1,4 +1,5 @@
--- Saves a relay's checkpoint for its successor, in the column `session.floor`. Commits
+-- Saves a relay's *checkpoint* in the column `session.floor`. It tells the next relay where to
+-- start its scan for owed events; the part `watermark_of` describes its form. Commits
 -- asynchronously, because an older checkpoint is still valid.
 --
 -- Parameters:

@@ -1,11 +1,13 @@
--- Searches for owed rows that committed below the watermark.
+-- Searches a range of seqs for events that have committed late. A relay's scans skip the seqs up to
+-- its *watermark*, which it moves past transactions that stay open for long. When one of those has
+-- ended, the relay looks below the watermark with this statement.
 --
 -- Parameters:
 --   :after_seq  bigint
 --   :last_seq   bigint  the end of the range, inclusive
 --   :rows_max   bigint  the count stops here
 --
--- Index: owed_pkey, a range. One row: the count, and the first and last number.
+-- Index: owed_pkey, a range. One row: the number of owed rows, and the first and last seq of them.
 select count(*) as owed_rows, min(o.seq) as first, max(o.seq) as last
 from (
   select o.seq

@@ -1,4 +1,6 @@
--- Reads the state of the transactions, which is the second step of advancing the watermark.
+-- Reads which transactions are running, and so may still commit events. That is the second step of
+-- advancing the *watermark*, a seq at or below which no event is owed. `watermark_probe` is the
+-- first.
 --
 -- Parameters:
 --   :watermark  bigint  the current one

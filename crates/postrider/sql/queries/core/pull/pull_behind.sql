@@ -1,5 +1,6 @@
 -- Finds the jobs that come after some given jobs: those with the same lease and key, and a later
--- event.
+-- event. When a pull client reports that a job is not done, the caller returns these later jobs as
+-- unstarted, so that the key keeps its order.
 --
 -- Parameters:
 --   :job_ids  bigint[]  jobs of batched subscriptions with order

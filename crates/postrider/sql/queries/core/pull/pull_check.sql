@@ -1,4 +1,7 @@
--- Finds a subscription and checks whether a pull would get a job now.
+-- Finds a subscription and checks whether a pull would get a job now, which is `has_due`. With
+-- lanes, that depends on their wake-ups and their *turns*: the times from which a claim may serve
+-- them. `has_limit` says whether the subscription's queue has a limit, and `worker_name` is null
+-- unless `:worker` is a worker's live session.
 --
 -- Parameters:
 --   :name         text           of the subscription

@@ -1,6 +1,9 @@
 -- Ends pulls. Deletes the sessions that have no leased jobs left, except a worker's own session,
--- whose `worker_id` is its own id. If a session still has leased jobs, its share of each queue
--- shrinks to their number. The column `queue_share.places` counts the slots of a share.
+-- whose `worker_id` is its own id.
+--
+-- A session's *share* is the slots that it may use of a queue with a limit, and
+-- `queue_share.places` counts them. If a session still has leased jobs, each of its shares shrinks
+-- to their number.
 --
 -- Parameters:
 --   :sessions  uuid[]

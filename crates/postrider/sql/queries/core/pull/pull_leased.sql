@@ -8,6 +8,10 @@
 --   :pull_version  text      what the column `session.version` has for a pull
 --
 -- Indexes: the primary keys of job, lease and session; job_batches.
+--
+-- One row for each job. `leased_s` is the seconds since its claim, and `is_cancelled` says that it
+-- was asked to stop. `is_batched` says that the job is in a batch, and `takes_batches` that its
+-- subscription is batched.
 -- No row for a job: its lease has ended, or belongs to another session.
 select m.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_before, j.lane_id,
   s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms, s.former_names, j.subscription_id,

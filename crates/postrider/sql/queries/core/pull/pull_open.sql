@@ -1,11 +1,13 @@
--- Opens the session of a pull or of a worker, and registers what a worker handles.
+-- Opens the session of a pull or of a worker, and registers what a worker handles. A *pull* is one
+-- request of a client for jobs. A *worker* is here a client that keeps a session across its pulls.
 --
 -- Parameters:
 --   :id                uuid       of the new session
 --   :name              text
 --   :pull_version      text       what the column `session.version` has for a pull
---   :lease_us          bigint
---   :worker            uuid       null for a pull without a worker
+--   :lease_us          bigint     the time until the session expires
+--   :worker            uuid       the worker's session, which is `:id` when that is being opened;
+--                                 null for a pull without a worker
 --   :client            text       the worker's package, or null
 --   :subscription_ids  integer[]  what the worker handles
 --

@@ -1,4 +1,5 @@
--- Lists the tenants of the jobs that some receipts name.
+-- Lists the tenants of the jobs that some receipts name. A pull client gets a *receipt* with each
+-- job, and sends it back to report the job's outcome.
 --
 -- Parameters:
 --   :job_ids  bigint[]

@@ -1,5 +1,6 @@
--- Lists the leases of a worker, each with the jobs that are still leased and those of them that
--- were asked to stop.
+-- Lists the leases of a worker that pulls over HTTP, each with the jobs that are still leased and
+-- those of them that were asked to stop. The caller fails the jobs of an old lease (`is_old`) that
+-- the worker does not know of.
 --
 -- Parameters:
 --   :worker        uuid

@@ -1,5 +1,6 @@
--- Renews a worker's session, and the sessions of its pulls that have leased jobs. Skips a pull that
--- is being settled, so that this statement cannot deadlock with the settle.
+-- Renews the session of a worker that pulls over HTTP. Some of its pulls have sessions of their
+-- own, which are renewed too if they have leased jobs. Skips a pull that is being settled, so that
+-- this statement cannot deadlock with the settle.
 --
 -- Parameters:
 --   :worker    uuid

@@ -1,12 +1,13 @@
--- Counts the work that a drain still waits for: the events up to a cutoff that are not fanned out,
--- except poisoned ones, and the unfinished jobs up to a cutoff.
+-- Counts what is left of the work that existed when a *drain* began, which is an operator's wait
+-- for that work. `events` counts the events that are not fanned out, except poisoned ones, and
+-- `jobs` the unfinished jobs.
 --
 -- Parameters:
---   :subscription  text    null for any
---   :queue         text    null for any
+--   :subscription  text    whose jobs to count, or null for any
+--   :queue         text    whose jobs to count, or null for any
 --   :last_seq      bigint  the last event to count
 --   :last_job_id   bigint  the last job to count
---   :count_max     bigint  a count is one above this if there are more
+--   :count_max     bigint  a count above this is a lower bound
 --
 -- Indexes: owed_pkey from the watermark, fanout_failure_pkey from its start, job_next.
 -- Always one row.

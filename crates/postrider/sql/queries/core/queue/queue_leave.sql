@@ -1,4 +1,5 @@
--- Gives up a session's shares of queues that it no longer serves.
+-- Gives up a session's shares of queues that it no longer serves. A *share* is the slots that the
+-- session may use of a queue with a limit; see `queues_share`.
 --
 -- Parameters:
 --   :session  uuid

@@ -1,4 +1,5 @@
--- Raises the routing version. Called last in the transaction that changes the routing.
+-- Raises the version of the *routing*, which is the types, the subscriptions and the routes between
+-- them. Called last in the transaction that changes the routing.
 --
 -- Also sets `batch_max`, the most events for one fan-out, so that a fan-out creates at most 10,000
 -- jobs even if all its events are of the type with the most subscriptions.

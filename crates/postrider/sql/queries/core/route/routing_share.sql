@@ -1,7 +1,7 @@
--- Takes the routing lock in share mode until the transaction ends. Routing changes hold it
--- exclusively, so a fan-out sees all of a change or none. The setting `postrider.routing` shows the
--- fan-out that the lock is held. The server aborts the transaction after five idle seconds, so a
--- frozen process keeps neither the lock nor its claimed events.
+-- Takes the routing lock in share mode until the transaction ends. Changes of types and
+-- subscriptions hold it exclusively, so a fan-out sees all of a change or none. The setting
+-- `postrider.routing` shows the fan-out that the lock is held. The server aborts the transaction
+-- after five idle seconds, so a frozen process keeps neither the lock nor its claimed events.
 --
 -- A chunk of fan-outs need not commit synchronously. If a server crash undoes it, the events are
 -- owed again, and none of their jobs has run, because a claim commits synchronously and later in

@@ -7,7 +7,10 @@
 --   :sinks    text[]   the sinks that it delivers to
 --   :relays   boolean  whether it runs a relay
 --
--- Indexes: those of the part `due_work`; session_live; lease_of_session; job_pkey. Always one row.
+-- Indexes: those of the part `due_work`; session_live; lease_of_session; job_pkey.
+--
+-- Always one row. `is_idle` says that the single run may end. `next_due_at` is when there is work
+-- next, at the earliest now, or null if none is in sight.
 with {watermark_checkpoint},
 
 -- Gives the CTEs `due_work`, and `active`: this engine's subscriptions that are not paused.

@@ -3,13 +3,23 @@
 -- Parameters:
 --   :subscriptions    integer[]  those that the process has handlers for
 --   :sinks            text[]     the sinks that it delivers to
---   :watermark        bigint     the watermark of its idle relay, or null to look for no owed event
+--   :watermark        bigint     if its relay is idle, the seq above which events may be owed; null
+--                                to look for no owed event
 --   :ended_within_us  bigint     how far back to look for ended sessions that still have jobs, or
 --                                null to look for nothing that concerns the rescue
 --
 -- Parameters are read through subqueries, which hide their values, so that this is planned once.
 --
--- Indexes: those of the part `due_work`; session_live; lease_of_session. Always one row.
+-- Indexes: those of the part `due_work`; session_live; lease_of_session.
+--
+-- Always one row:
+--   conditions         the kinds of work that are due, such as 'due_job'; see the part `due_work`
+--   newest_seq         the newest seq that was drawn, or 0 if the sequence is unused
+--   has_awaited_types  whether the waits of steps name any event type
+--   is_read_only       whether the transaction is read-only, as on a standby
+--   settings           a fingerprint of the settings that workers keep in memory
+--   entries_before     with `entries_after`, tells how many index entries the poll has read
+--   has_leader         whether some relay is the *leader*, the one that writers wake
 -- Frequent: keeps its plan behind a pooler.
 with {due_work(
   sinks => (select :sinks)::text[],

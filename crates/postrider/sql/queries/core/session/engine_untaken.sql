@@ -1,4 +1,5 @@
--- Names up to 20 kinds of work that is due, but that a single run cannot take.
+-- Names up to 20 kinds of work that is due, but that a single run cannot take, because its engine
+-- lacks the handler or the sink, or runs no relay. Each row is a text such as 'events (relay)'.
 --
 -- Parameters:
 --   :names   text[]   the subscriptions and kinds that it has handlers for

@@ -1,5 +1,6 @@
--- Closes a session gracefully. Its registrations stay until session_forget, so that alert_stalled
--- can tell a restart from a missing handler.
+-- Closes a session gracefully. Its rows of `registration`, which say what it has handled, stay
+-- until `session_forget` deletes them. So `alert_stalled` can tell a restart from a missing
+-- handler.
 --
 -- Parameters:
 --   :session  uuid

@@ -1,7 +1,7 @@
--- Ends sessions whose lease has expired, and returns their names. Missed heartbeats count only
--- while the caller was itself connected, so after an outage every process has a full lease to
--- reconnect. The lock mode is compatible with foreign key checks, so a claim in progress cannot
--- block this.
+-- Ends the sessions that were not renewed in time, and returns their ids and names. It ends none
+-- unless the caller has renewed its own session for a while without a break, and did so lately. So
+-- after an outage, the other processes have a full lease period to reconnect. The lock mode is
+-- compatible with foreign key checks, so a claim in progress cannot block this.
 --
 -- Parameters:
 --   :renewing_since   timestamptz  the start of the caller's uninterrupted renewals

@@ -5,8 +5,8 @@
 --   :name            text
 --   :version         text     the release of the program
 --   :runs_relay      boolean
---   :lease_us        bigint
---   :master_key_ids  text[]
+--   :lease_us        bigint   the time until the session expires, unless it is renewed
+--   :master_key_ids  text[]   the keys that the process has for encrypted secrets
 --   :host            text
 --   :sinks           text[]   the kinds of sinks that the process has
 --   :is_piped        boolean  whether its handlers run in the parent of `postrider pipe`

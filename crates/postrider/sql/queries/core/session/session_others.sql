@@ -1,6 +1,6 @@
 -- Tells whether another relay may have crashed recently. A relay is `suspect` if its session was
--- lost within the last ten minutes, or if it has missed a renewal. Renewals are due every third of
--- a lease, and get two seconds of grace.
+-- *lost*, which means ended for lack of renewal, within the last ten minutes. So is one that has
+-- missed a renewal. Renewals are due every third of `:lease_us`, and get two seconds of grace.
 --
 -- A supervisor may restart a crashed relay before any renewal is missed. So `neighbour_ids` and
 -- `neighbour_names` list the other live relays on this host, and the caller checks that their
@@ -8,7 +8,7 @@
 --
 -- Parameters:
 --   :session   uuid    the caller's
---   :lease_us  bigint
+--   :lease_us  bigint  the time for which a renewal extends a session
 --
 -- Indexes: session_pkey, session_live, and a scan of the few recent sessions. Always one row.
 select coalesce(bool_or(l.is_suspect), false) as suspect,

@@ -7,7 +7,11 @@
 --   :names_max  integer  the length of each list of names
 --   :jobs_max   integer  the length of each list of jobs
 --
--- Indexes: session_pkey, a_session_registers_once. One row per session.
+-- Indexes: session_pkey, a_session_registers_once.
+--
+-- One row per session. `over_at` is the earlier of its end and its expiry. `jobs` counts its
+-- running jobs. The three `job_` arrays describe those that started first, with one element for a
+-- whole batch.
 with
 -- Gives the CTEs `leased`, the job ids in the leases, and `running`, the rows of those jobs.
 {lease_running(ids_max => :count_max)},

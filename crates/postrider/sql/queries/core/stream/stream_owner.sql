@@ -1,4 +1,5 @@
--- Finds the engine that owns a stream.
+-- Finds the engine that owns a stream. `is_clear` says whether it may start jobs, because none of
+-- an earlier owner still runs.
 --
 -- Parameters:
 --   :subscription  text  its name

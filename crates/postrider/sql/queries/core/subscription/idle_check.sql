@@ -1,12 +1,13 @@
--- Lists those of some subscriptions from which a claim would get no job now.
+-- Lists the subscriptions, among the given ones, from which a claim would get no job now.
 --
 -- Parameters:
 --   :subscriptions  integer[]
 --
 -- Indexes: those of the part `next_job`.
 --
--- Always one row. `idle_us` has the time until the next job for each of `ids`, and an hour at most.
--- A subscription that is not listed has a due job, is deleted, or is changing its lanes.
+-- Always one row. `ids` has these subscriptions, and `idle_us` the time until the next job of each,
+-- an hour at most. A subscription that is not listed has a due job, is deleted, or is changing its
+-- lanes.
 -- Frequent: keeps its plan behind a pooler.
 with {next_job(
   is_own => s.id = any((select :subscriptions)::integer[]),

@@ -1,5 +1,5 @@
--- Counts the due jobs that wait in each of some subscriptions. `jobs` is over `count_max` if there
--- are more.
+-- Counts the due jobs that wait in each of some subscriptions. If `jobs` is over `count_max`, it is
+-- a lower bound.
 --
 -- Parameters:
 --   :leased_max     bigint     the most leased jobs to look up

@@ -1,4 +1,5 @@
--- Sets the globs in force for a subscription.
+-- Sets the globs in force for a subscription, from which its routes are made. They are the declared
+-- globs together with those that sessions have registered for it.
 --
 -- Parameters:
 --   :id     integer

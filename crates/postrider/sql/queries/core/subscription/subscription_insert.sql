@@ -1,5 +1,6 @@
--- Creates a subscription or, without globs, a job kind. The caller holds the routing lock, so the
--- next routing version is known.
+-- Creates a subscription or, without globs, a job kind. It stores the routing version from which
+-- the subscription exists. That is the present one plus 1, because the caller holds the routing
+-- lock, and raises the version before it commits.
 --
 -- Parameters, beside those of `subscription_declaration`:
 --   :name  text

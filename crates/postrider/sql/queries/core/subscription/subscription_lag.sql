@@ -1,5 +1,6 @@
--- Measures the backlog of subscriptions. `jobs` is over `count_max` if there are more; `about` is
--- then an estimate from the server's statistics. `oldest_age_ms` is null if nothing is due.
+-- Measures the backlog of subscriptions. `jobs` counts the pending jobs, due or not. If it is over
+-- `count_max`, it is a lower bound, and `about` is an estimate from the server's statistics.
+-- `oldest_age_ms` is how long the oldest due job has been due, or null if none is.
 --
 -- Parameters:
 --   :leased_max     bigint     the most leased jobs to look up

@@ -1,5 +1,8 @@
--- Narrows a pending lane change to the jobs that have not moved yet. Only for deliveries: an
--- enqueued job may commit long after its id was drawn, and must be found by rescanning.
+-- After a subscription's lanes were redefined, its jobs up to the id `lanes_change_up_to` must move
+-- to their new lanes. This lowers that id, so that the next scan leaves out jobs that have moved.
+--
+-- It does nothing for a job kind: an enqueued job may commit long after its id was drawn, and must
+-- be found by rescanning.
 --
 -- Parameters:
 --   :subscription_id  integer

@@ -1,4 +1,5 @@
--- Replaces a subscription's settings with their resealed form.
+-- Replaces a subscription's settings with the same ones, whose secrets have been encrypted anew
+-- with the current master key.
 --
 -- Parameters:
 --   :id            integer

@@ -1,6 +1,6 @@
 -- Completes whole batches, at a cost that does not grow with their jobs, and deletes the leases
--- that had no other job. A batch can only shrink, so one with the expected size has the expected
--- jobs.
+-- that had no other job. The caller gives each batch's size instead of its jobs. That is enough,
+-- because a batch can only shrink, so one with the expected size has the expected jobs.
 --
 -- Parameters:
 --   :ids      bigint[]    the rows of the batches, which may also be single jobs

@@ -1,4 +1,5 @@
--- Finds one of these jobs whose lock somebody waits for, and the backend that holds it.
+-- Finds one of some jobs whose row lock somebody waits for, and the backend that holds the lock. A
+-- worker whose settle is slow runs this, to name the cause in a warning.
 --
 -- Parameters:
 --   :ids  bigint[]  the jobs
