@@ -55,6 +55,9 @@ begin
     elsif token = '@' and not has_item[depth] then
       has_item[depth] := true;
     elsif token in ('$', '@') then
+      -- Counts as a loop even without `[*]`. In the default lax mode, a path unwraps the arrays
+      -- that it meets, and the filter's text does not tell which values are arrays. So `$.a == $.b`
+      -- may compare each item of `a` with each of `b`, and so may `@.a == @.b`.
       lists_now[depth] := lists_now[depth] + 1;
     elsif token = '.**' then
       levels_now[depth] := levels_now[depth] + 1;

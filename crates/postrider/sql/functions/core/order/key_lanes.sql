@@ -130,8 +130,15 @@ begin
 end
 $$;
 
--- Holds a key's lane, for a job that has failed for good in the shared lane, and returns the lane's
--- id. A parked key is held until it is released, and any other until the time `until`.
+-- Holds a key's lane because of a job that has failed in the shared lane, and returns the lane's
+-- id. The `cause` says what has become of the job:
+--
+-- - 'parked': it is discarded. The lane starts nothing until it is released, and `until` is
+--   ignored.
+-- - 'blocked': it is still pending, and is retried while the later jobs of its key wait behind it.
+--
+-- Unless the key is parked, `until` is the time before which the lane starts no job. If it is null,
+-- the hold adds no delay, so the failed job runs again when it is due.
 create or replace function {schema}.hold_key(
   subscription integer, of_tenant text, of_key text, cause {schema}.lane_held, reason text,
   job_id bigint, since timestamptz default now(), until timestamptz default null)

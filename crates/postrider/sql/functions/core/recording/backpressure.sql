@@ -156,9 +156,9 @@ begin
 
     union
 
-    -- An event whose `retry_at` is infinity either `is_behind` a failing event of its key, and
-    -- counts, or is held by a tenant's move. That work cannot be done, and must not stop other
-    -- tenants, so it is left out.
+    -- Two kinds of events have infinity as their `retry_at`. One that waits behind a failing event
+    -- of its key (`is_behind`) counts. One that a tenant's move holds is left out, because it
+    -- cannot be worked off during the move, and must not stop other tenants' writes.
     (select f.seq, f.occurred_at
      from {schema}.fanout_failure f
      where f.is_behind or f.retry_at is distinct from 'infinity'
