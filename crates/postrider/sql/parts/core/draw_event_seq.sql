@@ -3,9 +3,8 @@
 -- - The table lock that this insert needs. The end of a tenant's move gives the last held events
 --   new numbers while it locks `owed`. A writer that had drawn its number and then waited for that
 --   lock would get ahead of them.
--- - A transaction id. A relay stops looking for events below a seq, its *watermark*, once the
---   transactions that could have drawn those numbers have ended. It knows them by their ids, so a
---   writer must have its id before its number.
+-- - A transaction id. When a relay advances its watermark, it tells by their ids which transactions
+--   may still commit events below it. So a writer must have its id before its number.
 --
 -- A statement that both draws and inserts does not need this part, because it has the table lock
 -- from its start.

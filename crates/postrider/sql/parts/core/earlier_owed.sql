@@ -7,8 +7,7 @@
 --   {below}       the last of them, or the first if there is no gap between them
 --   {checkpoint}  the relay's checkpoint, as the part `watermark_of` takes it
 --
--- Gives a query for `(seq, occurred_at)`. Index: owed_pkey from the watermark, which is a seq at or
--- below which no event is owed.
+-- Gives a query for `(seq, occurred_at)`. Index: owed_pkey from the watermark.
 select o.seq, o.occurred_at
 from {schema}.owed o
 where o.seq > ({watermark_of(checkpoint => {checkpoint})})

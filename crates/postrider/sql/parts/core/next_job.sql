@@ -5,7 +5,8 @@
 --   {with_others}  whether to include the other subscriptions
 --
 -- Gives the CTEs `active` and `next_job (id, is_own, at)`. Both have a row for each of these
--- subscriptions that is neither paused nor deleted. `at` is when it next has a job to start.
+-- subscriptions that is not deleted, paused or stopped by a paused queue. `at` is when it next has
+-- a job to start.
 --
 -- Indexes: job_next, lane_turn and lane_call_due for each subscription.
 

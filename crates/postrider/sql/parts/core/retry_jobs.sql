@@ -1,8 +1,8 @@
 -- Brings discarded and cancelled jobs back from the history under their old ids: due now, with a
 -- fresh set of attempts, in the lanes that their subscriptions currently define.
 --
--- The caller holds the routing lock in share mode; see `routing_share`. Retention holds that lock
--- exclusively while it checks a day for unfinished jobs, and a retry must not add one meanwhile.
+-- The caller holds the routing lock in share mode. Retention assumes that no unfinished job appears
+-- for an old event while it holds that lock exclusively.
 --
 -- Takes:
 --   {which}  a condition on the job `h`, a row of `job_history`, and its subscription `s`
@@ -20,9 +20,9 @@ gone as (
   returning h.*,
     s.lane_on_failure is not null as in_order,
     -- A job may run until `attempt` reaches `max_attempts + extra_attempts`, and `attempt` is never
-    -- reset. So the used attempts are added to the extra ones that the job was enqueued with, which
-    -- are `extra_attempts` less what was added since, `attempts_before`. A job that has used 5 of 5
-    -- attempts gets 5 extra ones. The result allows at least one attempt, and fits an integer.
+    -- reset. So the used attempts are added to the job's own extra ones. Those are `extra_attempts`
+    -- less `attempts_before`, which earlier retries and progress have added. A job that has used 5
+    -- of 5 attempts gets 5 extra ones. The result allows at least one attempt, and fits an integer.
     least(
       h.attempt::bigint +
         greatest(h.extra_attempts - coalesce(h.attempts_before, 0), 1 - s.max_attempts),

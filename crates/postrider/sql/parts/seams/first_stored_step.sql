@@ -1,5 +1,4 @@
--- Tells timers about steps: whether a job has stored one. A row of `job_step` with an empty name is
--- no step, but has data about the whole job, such as its progress.
+-- Tells timers about steps: whether a job has stored one. Its row without a name is no step.
 --
 -- Takes:
 --   {job_id}  the job

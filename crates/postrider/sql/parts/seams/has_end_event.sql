@@ -1,6 +1,6 @@
 -- Tells the core about steps: whether the event that reports a job's discard, or its cancellation,
--- has already been recorded. The part `note_end_event` stores the event's id in the job's row of
--- `job_step` with an empty name.
+-- has already been recorded. The part `note_end_event` stores the event's id in the job's row
+-- without a name.
 --
 -- Takes:
 --   {job}           a row with `id`

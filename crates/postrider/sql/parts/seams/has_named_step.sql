@@ -1,5 +1,4 @@
--- Tells unique jobs about steps: whether a job has stored any. A row of `job_step` with an empty
--- name is no step, but has data about the whole job, such as its progress.
+-- Tells unique jobs about steps: whether a job has stored any. Its row without a name is no step.
 --
 -- Takes:
 --   {job_id}

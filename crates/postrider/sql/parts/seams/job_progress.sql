@@ -1,5 +1,5 @@
 -- Tells `job_details` about steps: the progress that a job's handler has last reported. It is
--- stored in the job's row of `job_step` with an empty name, which is no step.
+-- stored in the job's row without a name.
 --
 -- Takes:
 --   {job_id}

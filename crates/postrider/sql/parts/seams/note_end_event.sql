@@ -1,6 +1,6 @@
 -- Lets the core note that it has recorded the event which reports a job's discard or cancellation.
--- The event's id is stored in the job's row of `job_step` with an empty name. That row is no step,
--- and outlasts a retry. An id that is already stored stays.
+-- The event's id is stored in the job's row without a name, which outlasts a retry. An id that is
+-- already stored stays.
 --
 -- Takes:
 --   {job}           a row with `id` and `tenant`

@@ -3,7 +3,7 @@
 -- Parameters:
 --   :always  boolean  whether to measure even before that is due
 --
--- The function measures if that is due at the time which it is given, as it is at 'infinity'.
+-- The function measures only if that is due at the given time. At 'infinity' it always is.
 --
 -- Always one row: whether any limit exists.
 select {schema}.measure_backlogs(

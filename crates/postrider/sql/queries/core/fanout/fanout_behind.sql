@@ -1,6 +1,6 @@
 -- Fans out events that have waited for a failing event of their key, once that event is resolved. A
 -- waiting event has a row in `fanout_failure` with `is_behind`. The caller holds the routing lock
--- in share mode, which keeps types and subscriptions from changing.
+-- in share mode.
 --
 -- Parameters:
 --   :keys_max    bigint   the most keys to take events of

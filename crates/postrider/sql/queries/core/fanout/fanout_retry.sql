@@ -1,6 +1,6 @@
 -- Fans out one event of `fanout_failure`, where a relay puts the events that it tries one by one
 -- after a failed fan-out. The caller has already counted this attempt and committed the count. It
--- holds the routing lock in share mode, which keeps types and subscriptions from changing.
+-- holds the routing lock in share mode.
 --
 -- An event for an ordered subscription must wait for the earlier such events of its key. If one of
 -- those is still owed, the event is *deferred*, and the caller refunds the attempt. If one of those

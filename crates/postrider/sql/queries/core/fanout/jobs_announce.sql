@@ -1,6 +1,6 @@
 -- Notifies the workers that jobs may be due, on behalf of the writers that have enqueued them.
--- Writers notify only while the leading relay holds an advisory lock, the *wake lock*. That relay
--- runs this statement while it does not hold the lock, as when jobs arrive densely.
+-- Writers notify only while the leader among the relays holds or awaits the wake lock. While jobs
+-- arrive steadily, the leader runs this statement instead of taking that lock.
 --
 -- Parameters:
 --   :id_min  bigint  notifies only if a job has drawn this id or a higher one

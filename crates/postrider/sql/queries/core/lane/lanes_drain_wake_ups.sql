@@ -1,7 +1,7 @@
 -- Consumes the due wake-ups, and gives their lanes a *turn*, which is the time from which a claim
 -- may serve a lane. A wake-up is a row of `lane_call`, which says that a lane has a job due. Runs
--- before `claim_lanes`, in its transaction. It skips locked lanes instead of waiting for them, and
--- their wake-ups stay for the next claim.
+-- before `claim_lanes`, in its transaction. The wake-ups of locked lanes stay for the next claim,
+-- because a claim never waits.
 --
 -- Parameters:
 --   :subscriptions       integer[]    those that the process handles

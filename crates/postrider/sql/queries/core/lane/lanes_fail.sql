@@ -1,6 +1,6 @@
--- Holds some ordered lanes because their first jobs, their *heads*, have failed. Runs between the
--- settle and `lanes_free`, in their transaction. A head that was settled elsewhere has no effect.
--- For a head that ran in a shared lane, only its key is held, and the other keys go on.
+-- Holds some ordered lanes because their first jobs, their *heads*, have failed permanently. Runs
+-- between the settle and `lanes_free`, in their transaction. A head that was settled elsewhere has
+-- no effect. For a head that ran in a shared lane, only its key is held, and the other keys go on.
 --
 -- Parameters:
 --   :lanes   bigint[]  lanes that the caller has locked

@@ -106,7 +106,8 @@ updated as (
     next_due_at = r.next_due_at,
     version = l.version + 1,
     -- A lane that was full goes behind the waiting lanes. Its `turn_at`, from which claims may
-    -- serve it, thus moves forward. Claims rely on that, because their scans skip earlier times.
+    -- serve it, thus only moves forward. Claims rely on that, because their scan bounds skip
+    -- earlier times.
     served_at = case
       when l.is_full and not r.is_full then (select at from moment)
       else l.served_at

@@ -1,6 +1,5 @@
 -- Reads what a relay needs when it starts: `newest`, the newest seq that was drawn, and `numbers`,
--- the saved checkpoint. That gives the *watermark*, a seq at or below which no event is owed, in
--- the form that the part `watermark_of` describes.
+-- the saved checkpoint of the watermark, in the form that the part `watermark_of` describes.
 --
 -- An unused sequence reports its first number as `last_value`, although none was drawn. Its
 -- `is_called` is then false.

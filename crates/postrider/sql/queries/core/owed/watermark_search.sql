@@ -1,5 +1,5 @@
 -- Searches a range of seqs for events that have committed late. A relay's scans skip the seqs up to
--- its *watermark*, which it moves past transactions that stay open for long. When one of those has
+-- its watermark, which it moves past transactions that stay open for long. When one of those has
 -- ended, the relay looks below the watermark with this statement.
 --
 -- Parameters:

@@ -1,6 +1,5 @@
 -- Reads which transactions are running, and so may still commit events. That is the second step of
--- advancing the *watermark*, a seq at or below which no event is owed. `watermark_probe` is the
--- first.
+-- advancing the watermark. `watermark_probe` is the first.
 --
 -- Parameters:
 --   :watermark  bigint  the current one

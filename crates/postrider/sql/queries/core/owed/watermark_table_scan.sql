@@ -1,5 +1,5 @@
--- Searches a range of the pages of `owed` for rows at or below the *watermark*, which the scans of
--- a relay skip. A relay does this periodically, because the watermark is wrong if the sequence was
+-- Searches a range of the pages of `owed` for rows at or below the watermark, which the scans of a
+-- relay skip. A relay does this periodically, because the watermark is wrong if the sequence was
 -- reset, as by a restore.
 --
 -- In a bloated table this costs a seventh of an index scan. `seq + 0` keeps the planner from using

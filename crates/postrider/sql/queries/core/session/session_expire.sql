@@ -1,6 +1,6 @@
 -- Ends the sessions that were not renewed in time, and returns their ids and names. It ends none
--- unless the caller has renewed its own session for a while without a break, and did so lately. So
--- after an outage, the other processes have a full lease period to reconnect. The lock mode is
+-- unless the caller has renewed its own session without a break for a whole lease period, and did
+-- so lately. So after an outage, the other processes have that long to reconnect. The lock mode is
 -- compatible with foreign key checks, so a claim in progress cannot block this.
 --
 -- Parameters:

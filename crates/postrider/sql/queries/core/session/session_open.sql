@@ -6,7 +6,7 @@
 --   :version         text     the release of the program
 --   :runs_relay      boolean
 --   :lease_us        bigint   the time until the session expires, unless it is renewed
---   :master_key_ids  text[]   the keys that the process has for encrypted secrets
+--   :master_key_ids  text[]   the ids of the master keys that the process has
 --   :host            text
 --   :sinks           text[]   the kinds of sinks that the process has
 --   :is_piped        boolean  whether its handlers run in the parent of `postrider pipe`

@@ -1,5 +1,5 @@
--- Releases a stream, if the session owns it. A null `rank` marks the stream as without an owner,
--- and a null `cleared_on` makes its next owner wait for the jobs that still run.
+-- Releases a stream, if the session owns it. A null `rank` marks the stream as without an owner.
+-- Its next owner, even if that is the same session, waits for the jobs that still run.
 --
 -- Parameters:
 --   :session       uuid
