@@ -13,8 +13,8 @@ array(
       from {schema}.job_history ended
       where ended.id = {record}.job_id and ended.state = 'completed'
       limit 1)
-    -- The step has not succeeded since: it has no row, is unfinished, or has finished with
-    -- failures.
+    -- The step has not succeeded since: it has no row, is unfinished, or has finished as a failure
+    -- or with failed children.
     and (
       select done.finished_at is not null and (done.kind is null or coalesce(done.failures, 0) = 0)
       from {schema}.job_step done

@@ -18,7 +18,7 @@
 -- Always one row:
 --   place, counts  the `:cursor` and `:counts` of the next call
 --   is_done        whether this was the last chunk
---   waits_for      what kept the chunk from running, so that the caller pauses; or null
+--   waits_for      what the chunk waits for, or null. The caller pauses, and repeats the chunk
 --   receipt        the id of the erasure's entry in the audit log, once a real erasure is done
 select *
 from {schema}.erase(

@@ -1,7 +1,7 @@
 -- Lists the active subscriptions whose jobs make no progress, with an example job. `stall` is:
 --   unhandled  Jobs are due, but no process handles them and no client pulled within five minutes.
 --              `unhandled_ms` is the time since their last handler stopped, if that was recent.
---   held       A key is held by a job that has failed, and is discarded or still being retried.
+--   held       A key is held by a job that has failed for good, though a blocking one is retried.
 --   failing    One of a sample of the jobs that are not yet due has failed three times. Endpoints
 --              and unreachable sinks are reported separately.
 --

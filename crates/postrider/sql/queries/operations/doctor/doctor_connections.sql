@@ -8,7 +8,7 @@
 --   most, used                    the server's limit for this role, and its client connections
 --   role_most, role_used          the same for the role; the limit is null if there is none
 --   database_most, database_used  the same for the database
---   working                       Postrider's connections to this database that run statements
+--   working                       Postrider's ordinary connections to this database, busy or idle
 --   listening                     those that listen for notifications
 --   locking                       those of `listening` that hold an exclusive advisory lock
 select current_setting('max_connections')::bigint

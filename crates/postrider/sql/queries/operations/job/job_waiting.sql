@@ -39,8 +39,8 @@ select asked.id, {now} as now, j.due_at,
      and r.subscription_id = s.id
      and r.is_backfill
      and r.finished_at is null) as backfill,
-  -- The database to which the job's tenant is moving. A move holds a job by putting it off for a
-  -- thousand years, so a job that is due in over 500 is a held one.
+  -- The database to which the job's tenant is moving. A move puts its jobs off by a thousand years,
+  -- and so beyond `tenant_horizon`, which is 500 years from now.
   (select m.target
    from {schema}.tenant_move m
    where j.due_at > {now} + interval '500 years'

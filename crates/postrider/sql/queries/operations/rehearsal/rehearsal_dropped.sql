@@ -1,6 +1,5 @@
 -- Lists the subscriptions, kinds and timers that earlier app versions declare, and that the
--- rehearsed one does not. A *rehearsal* tries new code on the unfinished jobs before it is
--- deployed. `objects_to_drop` explains `is_certain`.
+-- rehearsed one does not. `objects_to_drop` explains `is_certain`.
 --
 -- Parameters:
 --   :name     text    the app's name, or null if it has none

@@ -1,6 +1,6 @@
--- Makes up the event that would end an open wait, so that a rehearsal, which tries new code on the
--- unfinished jobs, can go on past that wait. The payload is that of a recent event of the same type
--- and tenant, so that typed code can read it, or else an empty object.
+-- Makes up the event that would end an open wait, so that a rehearsal of new code can go on past
+-- that wait. The payload is that of a recent event of the same type and tenant, so that typed code
+-- can read it, or else an empty object.
 --
 -- Parameters:
 --   :id    bigint  the job

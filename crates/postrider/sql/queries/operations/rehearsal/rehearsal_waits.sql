@@ -1,5 +1,5 @@
 -- Lists a job's open sleeps and waits, provided that the job is suspended until one of them ends. A
--- rehearsal, which tries new code on the unfinished jobs, compares them with those of that code.
+-- rehearsal compares them with the waits that the new code asks for.
 --
 -- Parameters:
 --   :id  bigint  the job

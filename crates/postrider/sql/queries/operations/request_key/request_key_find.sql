@@ -1,6 +1,6 @@
 -- Reads the result of the first request with an idempotency key, to answer a repeat. `is_same` is
--- false if that request differed from this one. `made` is the id of the object that it created, and
--- `result` is set for an enqueue.
+-- false if that request differed from this one. `made` is the id of the object that it created or
+-- found. For an enqueue, `result` is 'inserted', 'exists' or 'replaced'.
 --
 -- Parameters:
 --   :key_hash      bytea

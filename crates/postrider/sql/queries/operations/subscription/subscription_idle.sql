@@ -1,6 +1,6 @@
 -- Tells whether subscriptions and job kinds have nothing that runs or could start now. It is one
 -- statement, so that work cannot slip from a table not yet read to one already read. It is meant
--- for tests, so it does not limit how many rows it reads.
+-- for tests, and so has no scan bounds to skip the index entries of finished work.
 --
 -- Parameters:
 --   :names        text[]   the subscriptions and kinds

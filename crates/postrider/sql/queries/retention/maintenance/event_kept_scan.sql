@@ -1,6 +1,6 @@
--- Finds the expired events in the default partition that are no longer pinned and that no replay
--- needs. Also finds the fan-out records there whose event is gone. `event_kept_forget` deletes
--- both.
+-- Finds the expired events in the default partition that no replay needs, and that are no longer
+-- pinned: not owed or failing, and without an unfinished or retryable job. Also finds the fan-out
+-- records in their default partition whose event is gone. `event_kept_forget` deletes both.
 --
 -- Parameters:
 --   :rows_max  bigint  the most events, and the most fan-out records

@@ -1,5 +1,5 @@
 -- Keeps the event that has ended a wait from ending any wait of that job again. It is for a retry
--- from that step, in which the job is to go on without this event.
+-- from that step, in which the wait is to take the next event.
 --
 -- Parameters:
 --   :job_id    bigint

@@ -1,6 +1,7 @@
--- Lists the values that are sealed under another master key than the current one. The caller needs
--- `kind`, `id` and `tenant` to open a value; for a source, `tenant` has its name. Expired secrets
--- are left out, because they are never used again, and their key may be lost.
+-- Lists the values that are sealed, which means encrypted, under another master key than the
+-- current one. The caller needs `kind`, `id` and `tenant` to open a value; for a source, `tenant`
+-- has its name. Expired secrets are left out, because they are never used again, and their key may
+-- be lost.
 --
 -- Parameters:
 --   :current_key_id  text
