@@ -16,11 +16,17 @@ $$;
 create function torture.next_table(size integer) returns integer language plpgsql security definer as $$
 declare
   newest integer;
+  finished integer;
 begin
   -- A call whose connection was cut may still be running.
   lock table torture.item_table in exclusive mode;
   newest := (select count(*) from torture.item_table);
-  if newest > (select count(*) from postrider.watch_snapshot where finished_at is not null) then
+
+  -- A timer has a snapshot too, which must not count.
+  finished := (
+    select count(*) from postrider.watch_snapshot s join postrider.watch w on w.id = s.watch_id
+    where w.type = 'item.changed' and s.finished_at is not null);
+  if newest > finished then
     return newest;
   end if;
 
