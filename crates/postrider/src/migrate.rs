@@ -437,7 +437,7 @@ const FUNCTIONS_REVISION: i32 = 72;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x95c8_928f_16cb_48d4;
+const FUNCTIONS_HASH: u64 = 0xbf34_b5e6_55f6_b2ff;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -165,20 +165,6 @@ async fn after_a_restore_a_column_is_known_by_its_place_or_else_reported() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_column_that_has_taken_the_place_of_a_watched_one_before_a_dump_stays_unwatched() {
-    let fixture = orders().await;
-    let restored = "select postrider.watch('orders', 'order.changed', '{id}', '{note}', 'new');
-        update postrider.watch_layout set table_oid = 1,
-          names = array_replace(names, 'note', 'gone');
-        update postrider.watch set columns = '{gone}',
-          bound = array_replace(bound, 'note', 'gone')";
-    fixture.sql(restored).await;
-
-    let found = fixture.found_by("watches").await;
-    assert!(found[0].ends_with("watched columns have been dropped: gone"), "{found:?}");
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_rename_of_the_schema_loses_no_event_and_migrate_completes_it() {
     let fixture = orders().await;
     fixture

@@ -94,6 +94,41 @@ async fn watched_tables_record_under_any_path_and_after_a_restore_on_another_ser
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "full tier: needs pg_dump"]
+async fn a_restore_keeps_a_renamed_column_watched_but_not_one_that_has_taken_its_place() {
+    let write = r#"select "Out-Box x".rewatch('app."Order"');
+        insert into app."Order" values (2, 's', 'n')"#;
+
+    for (before_dump, expected) in [
+        // No write shows the watch this rename, but the next column is still at its place.
+        (
+            r#"alter table app."Order" rename state to status"#,
+            r#"created {"note": "n", "status": "s"}"#,
+        ),
+        // This is the last column, so only the write tells a rename from a replacement.
+        (
+            r#"alter table app."Order" rename note to remark; insert into app."Order" values (1)"#,
+            r#"created {"state": "s", "remark": "n"}"#,
+        ),
+        (r#"alter table app."Order" drop note, add secret text"#, r#"created {"state": "s"}"#),
+        (
+            r#"alter table app."Order" drop note, add secret text;
+               insert into app."Order" values (1)"#,
+            r#"created {"state": "s"}"#,
+        ),
+    ] {
+        let from = TestDatabase::create().await;
+        let to = TestDatabase::create().await;
+        watched(&from).await.batch_execute(before_dump).await.unwrap();
+        copy(&from, &[], &to, &[]).await;
+
+        let restored = to.client().await;
+        restored.batch_execute(write).await.unwrap();
+        assert_eq!(events(&restored).await.pop().unwrap(), expected, "after {before_dump}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs pg_dump"]
 async fn a_data_only_restore_records_events_unless_triggers_are_disabled() {
     let from = TestDatabase::create().await;
     let to = TestDatabase::create().await;

@@ -51,6 +51,35 @@ begin
 end
 $$;
 
+-- Returns whether there is a sign that a restored table's column is the one that `kept` has at the
+-- same `place`, although under another name.
+create or replace function {schema}.watch_is_renamed(
+  watch_id integer, kept {schema}.watch_layout, live {schema}.watch_layout, place integer)
+  returns boolean language plpgsql stable as $$
+begin
+  return
+    -- The watch has seen the rename before the dump: its trigger function checks the type of the
+    -- column under the new name, as `watch_opening` does for each column that it reads.
+    exists (
+      select from pg_proc p
+      where p.oid = to_regprocedure({schema}.watch_function(watch_id) || '()')
+        and strpos(p.prosrc, format('pg_typeof(new.%I)', live.names[place])) > 0)
+
+    -- A later column is still at its place. Dropping this one would have moved it forward.
+    or exists (
+      select from generate_series(place + 1, cardinality(kept.names)) later
+      where live.names[later] = kept.names[later])
+
+    -- The column was altered after the restore. Its row in `pg_attribute` then has another `xmin`
+    -- than the row of the system column `ctid`, which dates from the table's creation.
+    or exists (
+      select from pg_attribute a
+      join pg_attribute created on created.attrelid = a.attrelid and created.attname = 'ctid'
+      where a.attrelid = live.table_oid and a.attnum = live.numbers[place]
+        and not a.xmin = created.xmin);
+end
+$$;
+
 -- Maps the names in a watch's layout to the numbers that those columns have now. It leaves out
 -- dropped columns, and returns null if it cannot tell the numbers.
 create or replace function {schema}.watch_numbers(watch_id integer, relation regclass)
@@ -79,18 +108,16 @@ begin
     -- watched column was dropped before the dump and this one has taken its position. If a watch
     -- lists its columns, the values of an unlisted one must not get into its events.
     --
-    -- So for such a watch, another name counts only if the column was altered after the restore,
-    -- and otherwise the number is null. An altered column's row in `pg_attribute` has another
-    -- `xmin` than the row of the system column `ctid`, which dates from the table's creation.
+    -- So for such a watch, another name needs a sign of a rename. Otherwise the number is null.
     if exists (
         select from {schema}.watch w
         where w.id = watch_numbers.watch_id and w.timer is null and w.all_columns is not true) then
       numbers := array(
-        select case when a.attname = kept.names[k.place] or not a.xmin = created.xmin
-          then a.attnum end
-        from unnest(live.numbers) with ordinality k(number, place)
-        join pg_attribute a on a.attrelid = relation and a.attnum = k.number
-        join pg_attribute created on created.attrelid = relation and created.attname = 'ctid'
+        select case
+          when k.name = kept.names[k.place]
+            or {schema}.watch_is_renamed(watch_id, kept, live, k.place::integer)
+          then k.number end
+        from unnest(live.numbers, live.names) with ordinality k(number, name, place)
         order by k.place);
     end if;
   end if;
