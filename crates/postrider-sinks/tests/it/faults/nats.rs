@@ -154,10 +154,23 @@ impl Broker for Cluster {
             let stream = &context.get_stream(STREAM).await?;
             let sequences =
                 futures_util::stream::iter(1..=stream.cached_info().state.last_sequence);
-            let messages = sequences.map(|sequence| stream.get_raw_message(sequence)).buffered(50);
-            Ok(messages.map_ok(|message| Stored::of(&message.payload)).try_collect().await?)
+            let messages = sequences.map(|sequence| read(stream, sequence)).buffered(50);
+            let messages: Vec<_> = messages.try_collect().await?;
+            Ok(messages.into_iter().flatten().collect())
         })
         .await
+    }
+}
+
+/// Reads one message. A stream can have a gap, and only the judge knows whether an event is lost.
+async fn read(stream: &stream::Stream, sequence: u64) -> Result<Option<Stored>, HandlerError> {
+    match stream.get_raw_message(sequence).await {
+        Ok(message) => Ok(Some(Stored::of(&message.payload))),
+        Err(error) if error.kind() == stream::RawMessageErrorKind::NoMessageFound => {
+            println!("the stream has no message {sequence}");
+            Ok(None)
+        }
+        Err(error) => Err(error.into()),
     }
 }
 
