@@ -7,7 +7,7 @@ use async_nats::jetstream::{self, Context, stream};
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use postrider::{HandlerError, Settings, SinkKind};
-use postrider_testkit::{free_port, wait_until};
+use postrider_testkit::{by_tier, free_port, wait_until};
 
 use super::judge::Stored;
 use super::link::Link;
@@ -166,28 +166,33 @@ impl Broker for Cluster {
 async fn read(stream: &stream::Stream, sequence: u64) -> Result<Option<Stored>, HandlerError> {
     match stream.get_raw_message(sequence).await {
         Ok(message) => Ok(Some(Stored::of(&message.payload))),
-        Err(error) if error.kind() == stream::RawMessageErrorKind::NoMessageFound => {
-            println!("the stream has no message {sequence}");
-            Ok(None)
-        }
+        Err(error) if error.kind() == stream::RawMessageErrorKind::NoMessageFound => Ok(None),
         Err(error) => Err(error.into()),
     }
 }
 
-/// The faults without [`Fault::LostMajority`], after which NATS 2.9 itself can lose messages that
-/// it has acknowledged.
-const WITH_MAJORITY: &[Fault] = &[Fault::Refusals, Fault::Full, Fault::LeaderChange];
 const ALL: &[Fault] = &[Fault::Refusals, Fault::Full, Fault::LeaderChange, Fault::LostMajority];
 
+// NATS 2.9 itself loses acknowledged messages in two cases, which these lists avoid. One is a lost
+// majority. The other is a restart after `Fault::Full`: the server applies the former limit again,
+// and deletes its oldest messages. That shows once a second kill has made it the leader.
+const WITH_MAJORITY: &[Fault] = &[Fault::Refusals, Fault::Full, Fault::LeaderChange];
+const WITHOUT_LIMITS: &[Fault] = &[Fault::Refusals, Fault::LeaderChange];
+const WITHOUT_KILLS: &[Fault] = &[Fault::Full];
+
+/// The system's version may be 2.9, and only the long tier kills a leader more than once.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_stores_every_event() {
-    survives(Cluster::start(Version::System, WITH_MAJORITY).await).await;
+    let faults = by_tier(WITH_MAJORITY, WITHOUT_LIMITS);
+    survives(Cluster::start(Version::System, faults).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier: needs another version"]
 async fn the_oldest_cluster_stores_every_event() {
-    survives(Cluster::start(Version::Named("nats-oldest"), WITH_MAJORITY).await).await;
+    for faults in [WITHOUT_LIMITS, WITHOUT_KILLS] {
+        survives(Cluster::start(Version::Named("nats-oldest"), faults).await).await;
+    }
 }
 
 /// This version of NATS calls the repeat of a refused message a duplicate.
