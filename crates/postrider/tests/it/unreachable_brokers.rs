@@ -30,6 +30,8 @@ struct Broker {
     is_there: Arc<AtomicBool>,
     /// Whether it is silent instead, so that the sink waits for a connection.
     is_silent: Arc<AtomicBool>,
+    /// Whether an attempt has begun to wait for it, while it was silent.
+    is_awaited: Arc<AtomicBool>,
     taken: Arc<Mutex<Vec<String>>>,
 }
 
@@ -38,6 +40,7 @@ impl Sink for Broker {
         Box::pin(async move {
             let connecting = async {
                 if self.is_silent.load(Ordering::Relaxed) {
+                    self.is_awaited.store(true, Ordering::Relaxed);
                     std::future::pending::<()>().await;
                 }
                 self.is_there.load(Ordering::Relaxed).then_some(()).ok_or("refused")
@@ -154,6 +157,25 @@ async fn a_broker_that_times_out_on_connect_counts_as_unreachable() {
     stage.fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(stage.broker.taken.lock().unwrap().len(), 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_outage_is_still_reported_while_its_only_job_is_tried_again() {
+    let stage = Stage::new(|out| out).await;
+    let fixture = &stage.fixture;
+    fixture.record_many("a.b", "x", 1).await;
+    let _engine = stage.engine().start().await.unwrap();
+    fixture.wait_count(TRIED, 1).await;
+
+    stage.broker.is_silent.store(true, Ordering::Relaxed);
+    wait_until("an attempt waits for the broker", PATIENCE, async || {
+        stage.broker.is_awaited.load(Ordering::Relaxed).then_some(()).ok_or("none does".to_owned())
+    })
+    .await;
+
+    let found = fixture.found_by("sinks").await;
+    let is_outage = |found: &String| found.starts_with("the sink of out has not taken some events");
+    assert!(found.iter().any(is_outage), "{found:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
