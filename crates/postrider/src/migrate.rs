@@ -437,7 +437,7 @@ const FUNCTIONS_REVISION: i32 = 72;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xbf34_b5e6_55f6_b2ff;
+const FUNCTIONS_HASH: u64 = 0xe546_b15a_c4ad_10f1;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -115,6 +115,12 @@ async fn a_restore_keeps_a_renamed_column_watched_but_not_one_that_has_taken_its
                insert into app."Order" values (1)"#,
             r#"created {"state": "s"}"#,
         ),
+        // The next column is at its place again, but the write has shown the watch the drop.
+        (
+            r#"alter table app."Order" drop state, drop note, add secret text, add note text;
+               insert into app."Order" values (1)"#,
+            r#"created {"note": "n"}"#,
+        ),
     ] {
         let from = TestDatabase::create().await;
         let to = TestDatabase::create().await;

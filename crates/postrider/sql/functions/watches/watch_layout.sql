@@ -56,19 +56,24 @@ $$;
 create or replace function {schema}.watch_is_renamed(
   watch_id integer, kept {schema}.watch_layout, live {schema}.watch_layout, place integer)
   returns boolean language plpgsql stable as $$
+declare
+  -- The trigger function dates from the table's last write. It has this text for each column that
+  -- it reads, because `watch_opening` checks their types.
+  type_check constant text := 'pg_typeof(new.%I)';
+  body text := (
+    select p.prosrc from pg_proc p
+    where p.oid = to_regprocedure({schema}.watch_function(watch_id) || '()'));
 begin
   return
-    -- The watch has seen the rename before the dump: its trigger function checks the type of the
-    -- column under the new name, as `watch_opening` does for each column that it reads.
-    exists (
-      select from pg_proc p
-      where p.oid = to_regprocedure({schema}.watch_function(watch_id) || '()')
-        and strpos(p.prosrc, format('pg_typeof(new.%I)', live.names[place])) > 0)
+    -- A write has shown the watch the rename, so it reads the new name.
+    strpos(body, format(type_check, live.names[place])) > 0
 
-    -- A later column is still at its place. Dropping this one would have moved it forward.
-    or exists (
-      select from generate_series(place + 1, cardinality(kept.names)) later
-      where live.names[later] = kept.names[later])
+    -- No write has shown the watch a change of this column, and a later one is still at its place.
+    -- A drop would have moved that one forward, unless it was dropped and added again as well.
+    or (strpos(body, format(type_check, kept.names[place])) > 0
+      and exists (
+        select from generate_series(place + 1, cardinality(kept.names)) later
+        where live.names[later] = kept.names[later]))
 
     -- The column was altered after the restore. Its row in `pg_attribute` then has another `xmin`
     -- than the row of the system column `ctid`, which dates from the table's creation.
