@@ -231,17 +231,14 @@ async fn a_longer_delay_makes_a_timer_remember_longer() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn in_any_life_of_a_table_each_time_gets_one_run_or_is_reported() {
-    let lives = by_tier(2, 40);
-    let mut runs = 0;
-
-    for seed in 0..lives {
+    for seed in 0..by_tier(2, 40) {
         let set = SET.replace("1 day", "5 hours");
         let fixture = with_kind(&format!("{TABLE}; {set}; {}", include_str!("life.sql"))).await;
 
-        fixture.sql(&format!("call public.live({seed} / 100.0, 150)")).await;
-        runs += fixture.count("select count(*) from ran").await;
-    }
+        fixture.sql(&format!("call public.live({seed} / 100.0, 200)")).await;
 
-    // The checks need runs to look at. A single life can have few, so this is their average.
-    assert!(runs > 5 * lives, "{lives} lives had only {runs} runs");
+        // The checks need runs to look at.
+        let runs = fixture.count("select count(*) from ran").await;
+        assert!(runs > 5, "the life with seed {seed} had only {runs} runs");
+    }
 }
