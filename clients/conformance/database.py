@@ -108,13 +108,16 @@ class Database:
         query = "select arguments ->> 'name' as name from postrider.job order by id"
         return [job["name"] for job in self.connection.execute(query)]
 
-    def rests(self, but: list[str]) -> bool:
-        """Whether no `test.job` is due or runs, apart from those with these names."""
-        query = """select from postrider.job j
+    def active(self) -> list[tuple[str, str]]:
+        """Returns the name and the state of each `test.job` that is due or runs."""
+        query = """select j.arguments ->> 'name' as name, j.state::text from postrider.job j
             join postrider.subscription s on s.id = j.subscription_id and s.name = 'test.job'
-            where (j.state = 'running' and j.arguments ->> 'name' <> all(%s))
-                or (j.state = 'pending' and j.due_at <= now())"""
-        return self.connection.execute(query, [but]).rowcount == 0
+            where j.state = 'running' or (j.state = 'pending' and j.due_at <= now())"""
+        return [(job["name"], job["state"]) for job in self.connection.execute(query)]
+
+    def rests(self, but: list[str]) -> bool:
+        """Whether no `test.job` is due, and none runs apart from those with these names."""
+        return all(state == "running" and name in but for name, state in self.active())
 
     def finished_steps(self, names: list[str]) -> set[str]:
         query = f"""select s.name from ({JOBS}) job join postrider.job_step s on s.job_id = job.id

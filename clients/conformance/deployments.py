@@ -55,13 +55,7 @@ class Deployments:
 
         self._deploy(changes, version=1)
         asleep = {change.name for change in changes if change.is_stranded()}
-        self._wait(
-            "jobs neither end nor stop",
-            lambda: (
-                self._unfinished(changes) <= asleep | self._database.held()
-                and self._database.rests(but=[])
-            ),
-        )
+        self._wait_for_holds(changes, asleep)
 
         held, unfinished = self._database.held(), self._unfinished(changes)
         for change in changes:
@@ -220,6 +214,21 @@ class Deployments:
         if event := change.awaited_event(code):
             self._database.signal(change.name, *event)
 
+    def _wait_for_holds(self, changes: list[Change], asleep: set[str]) -> None:
+        """Waits until each job has ended, is asleep, or has finished the run that made it held.
+
+        Held jobs are checked again after ten seconds, so on a busy machine they never all rest.
+        """
+        stopped: set[str] = set()
+
+        def have_stopped() -> bool:
+            unfinished, held = self._unfinished(changes), self._database.held()
+            active = {name for name, _ in self._database.active()}
+            stopped.update(held - active)
+            return unfinished <= asleep | stopped and active <= stopped
+
+        self._wait("jobs neither end nor stop", have_stopped)
+
     def _finish(self, changes: list[Change]) -> None:
         self._wait("jobs do not end", lambda: not self._database.unfinished())
         for change in changes:
@@ -244,7 +253,8 @@ class Deployments:
             self._worker.read_reports()
             if time.monotonic() > deadline:
                 held, unfinished = sorted(self._database.held()), self._database.unfinished()
-                raise RowError(f"{problem}; held: {held}; unfinished: {unfinished}")
+                active = self._database.active()
+                raise RowError(f"{problem}; {held=}; {unfinished=}; {active=}")
             time.sleep(POLL_SECONDS)
 
     def _unfinished(self, changes: list[Change]) -> set[str]:
