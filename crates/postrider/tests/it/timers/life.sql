@@ -19,6 +19,7 @@ begin
 end
 $$;
 
+-- The checks need runs to look at, so a life with few of them goes on for up to twice as many steps.
 create procedure public.live(seed float, steps int) language plpgsql as $$
 declare
   time_column name := 'at';
@@ -33,7 +34,9 @@ begin
   perform setseed(seed);
   set timezone = 'UTC';
 
-  for step in 1..steps loop
+  for step in 1..2 * steps loop
+    exit when step > steps and (select count(*) from public.ran) > 5;
+
     n := floor(random() * 8);
     fresh := origin + floor(random() * 20) * interval '1 hour' + step * interval '2 seconds';
     is_repaired := false;

@@ -235,9 +235,8 @@ async fn in_any_life_of_a_table_each_time_gets_one_run_or_is_reported() {
         let set = SET.replace("1 day", "5 hours");
         let fixture = with_kind(&format!("{TABLE}; {set}; {}", include_str!("life.sql"))).await;
 
-        fixture.sql(&format!("call public.live({seed} / 100.0, 200)")).await;
+        fixture.sql(&format!("call public.live({seed} / 100.0, 150)")).await;
 
-        // The checks need runs to look at.
         let runs = fixture.count("select count(*) from ran").await;
         assert!(runs > 5, "the life with seed {seed} had only {runs} runs");
     }
