@@ -433,11 +433,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 72;
+const FUNCTIONS_REVISION: i32 = 73;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xe546_b15a_c4ad_10f1;
+const FUNCTIONS_HASH: u64 = 0x83c2_8b91_27bc_bada;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use std::process::{Command, Stdio};
 
+use postrider::admin::{self, Limits};
 use postrider::{Database, Schema, migrate};
 use postrider_testkit::{TestDatabase, TestServer};
 use tokio_postgres::Client;
@@ -35,6 +36,16 @@ async fn watched(db: &TestDatabase) -> Client {
     migrate::apply(&mut client, &Schema::new("Out-Box x").unwrap()).await.unwrap();
     client.batch_execute(MADE).await.unwrap();
     client
+}
+
+/// Returns what the doctor's check of the watches finds.
+async fn found_by_doctor(db: &TestDatabase) -> String {
+    let database = Database::new(&db.url()).unwrap();
+    let schema = Schema::new("Out-Box x").unwrap();
+    let report = admin::examine(&database, &schema, Limits::default()).await.unwrap();
+
+    let findings = report.findings.into_iter();
+    findings.filter(|finding| finding.check == "watches").map(|finding| finding.found).collect()
 }
 
 /// Dumps one database into another, each end with options of its own.
@@ -98,27 +109,42 @@ async fn a_restore_keeps_a_renamed_column_watched_but_not_one_that_has_taken_its
     let write = r#"select "Out-Box x".rewatch('app."Order"');
         insert into app."Order" values (2, 's', 'n')"#;
 
-    for (before_dump, expected) in [
+    for (before_dump, reported, recorded) in [
         // No write shows the watch this rename, but the next column is still at its place.
         (
             r#"alter table app."Order" rename state to status"#,
+            "state is now status",
             r#"created {"note": "n", "status": "s"}"#,
         ),
         // This is the last column, so only the write tells a rename from a replacement.
         (
             r#"alter table app."Order" rename note to remark; insert into app."Order" values (1)"#,
+            "note is now remark",
             r#"created {"state": "s", "remark": "n"}"#,
         ),
-        (r#"alter table app."Order" drop note, add secret text"#, r#"created {"state": "s"}"#),
+        (
+            r#"alter table app."Order" drop note, add secret text"#,
+            "watched columns have been dropped: note",
+            r#"created {"state": "s"}"#,
+        ),
         (
             r#"alter table app."Order" drop note, add secret text;
                insert into app."Order" values (1)"#,
+            "watched columns have been dropped: note",
+            r#"created {"state": "s"}"#,
+        ),
+        // The restore alters the new column for its grant, which a rename would do too.
+        (
+            r#"alter table app."Order" drop note, add secret text;
+               grant select (secret) on app."Order" to public; insert into app."Order" values (1)"#,
+            "watched columns have been dropped: note",
             r#"created {"state": "s"}"#,
         ),
         // The next column is at its place again, but the write has shown the watch the drop.
         (
             r#"alter table app."Order" drop state, drop note, add secret text, add note text;
                insert into app."Order" values (1)"#,
+            "watched columns have been dropped: state",
             r#"created {"note": "n"}"#,
         ),
     ] {
@@ -127,10 +153,31 @@ async fn a_restore_keeps_a_renamed_column_watched_but_not_one_that_has_taken_its
         watched(&from).await.batch_execute(before_dump).await.unwrap();
         copy(&from, &[], &to, &[]).await;
 
+        let found = found_by_doctor(&to).await;
+        assert!(found.contains(reported), "after {before_dump}: {found}");
+
         let restored = to.client().await;
         restored.batch_execute(write).await.unwrap();
-        assert_eq!(events(&restored).await.pop().unwrap(), expected, "after {before_dump}");
+        assert_eq!(events(&restored).await.pop().unwrap(), recorded, "after {before_dump}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs pg_dump"]
+async fn a_column_that_replaces_a_watched_one_after_a_restore_stays_unwatched() {
+    let from = TestDatabase::create().await;
+    let to = TestDatabase::create().await;
+    watched(&from).await;
+    copy(&from, &[], &to, &[]).await;
+
+    let restored = to.client().await;
+    let replace = r#"alter table app."Order" drop note, add secret text;
+        insert into app."Order" values (1, 's', 'hidden')"#;
+    restored.batch_execute(replace).await.unwrap();
+
+    assert_eq!(events(&restored).await, [r#"created {"state": "s"}"#]);
+    let found = found_by_doctor(&to).await;
+    assert!(found.ends_with("watched columns have been dropped: note"), "{found}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -436,7 +436,9 @@ $unchanged$;
   --
   -- %4, %5 and %6 each begin with `if`, so `els` before one makes an `elsif`. The `else` is for a
   -- truncation. `batch_position => 0` makes a violation of the type's schema only a warning.
+  -- `watch_generated_names` reads the first comment.
   return format($body$
+-- Columns: %16$s
 declare
   subject text;
   key text;
@@ -488,7 +490,8 @@ end$body$,
     tombstones.usual,                                     -- %12
     headers,                                              -- %13
     {schema}.watch_opening(w, relation, names),           -- %14
-    skip_unchanged);                                      -- %15
+    skip_unchanged,                                       -- %15
+    names);                                               -- %16
 end
 $$;
 

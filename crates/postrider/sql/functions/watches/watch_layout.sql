@@ -51,29 +51,44 @@ begin
 end
 $$;
 
+-- Returns the `names` for which a watch's trigger function was last generated. `watch_body` writes
+-- them into its first comment, so they are replaced together with it, and a dump has them too.
+create or replace function {schema}.watch_generated_names(watch_id integer) returns jsonb
+  language plpgsql stable as $$
+begin
+  return (
+    select substring(p.prosrc from '^\n-- Columns: ([^\n]+)')::jsonb
+    from pg_proc p
+    where p.oid = to_regprocedure({schema}.watch_function(watch_id) || '()'));
+end
+$$;
+
 -- Returns whether there is a sign that a restored table's column is the one that `kept` has at the
 -- same `place`, although under another name.
 create or replace function {schema}.watch_is_renamed(
   watch_id integer, kept {schema}.watch_layout, live {schema}.watch_layout, place integer)
   returns boolean language plpgsql stable as $$
 declare
-  -- The trigger function dates from the table's last write. It has this text for each column that
-  -- it reads, because `watch_opening` checks their types.
-  type_check constant text := 'pg_typeof(new.%I)';
-  body text := (
-    select p.prosrc from pg_proc p
-    where p.oid = to_regprocedure({schema}.watch_function(watch_id) || '()'));
+  -- The first write after a migration regenerates the trigger function. So this is the name that
+  -- the column had at the table's last write, or null if it had been dropped by then.
+  last_name text := {schema}.watch_generated_names(watch_id) ->> kept.names[place];
 begin
-  return
-    -- A write has shown the watch the rename, so it reads the new name.
-    strpos(body, format(type_check, live.names[place])) > 0
+  if last_name is null then
+    return false;
+  elsif last_name = live.names[place] then
+    return true;
+  -- A restore leaves no gap in the numbers, so a column was dropped afterwards.
+  elsif live.numbers[place] <> place then
+    return false;
+  end if;
 
-    -- No write has shown the watch a change of this column, and a later one is still at its place.
-    -- A drop would have moved that one forward, unless it was dropped and added again as well.
-    or (strpos(body, format(type_check, kept.names[place])) > 0
-      and exists (
-        select from generate_series(place + 1, cardinality(kept.names)) later
-        where live.names[later] = kept.names[later]))
+  -- No write has shown the watch what became of the column, and a dump does not tell.
+  return
+    -- A later column is still at its place. A drop would have moved that one forward, unless it was
+    -- dropped and added again as well.
+    exists (
+      select from generate_series(place + 1, cardinality(kept.names)) later
+      where live.names[later] = kept.names[later])
 
     -- The column was altered after the restore. Its row in `pg_attribute` then has another `xmin`
     -- than the row of the system column `ctid`, which dates from the table's creation.
