@@ -169,15 +169,13 @@ impl Suite {
         let mut node = Command::new("node");
         node.current_dir(self.package());
 
-        // Node also runs a test if the pattern matches the root.
-        let pattern = match selection {
-            Selection::Only(test) => format!("^{}$", escaped(test)),
+        let pattern = |test: &str| format!("^{}$", escaped(test));
+        match selection {
+            Selection::Only(test) => node.arg(format!("--test-name-pattern={}", pattern(test))),
             Selection::AllBut(tests) => {
-                let names = tests.iter().chain(&["<root>"]).map(|test| escaped(test));
-                format!("^(?!({})$)", Vec::from_iter(names).join("|"))
+                node.args(tests.iter().map(|test| format!("--test-skip-pattern={}", pattern(test))))
             }
         };
-        node.arg(format!("--test-name-pattern={pattern}"));
 
         let run = Run::create(&self.scratch).await;
         node.args(["--test-reporter=tap", "--test-reporter-destination"]);
