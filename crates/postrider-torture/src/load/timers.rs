@@ -28,9 +28,13 @@ const REPAIR: &str = "rewatch torture.appointment";
 const ACTIONS: [&str; 9] =
     ["insert", "insert", "move", "move", "save", "save", "clear", "delete", "schedule"];
 
+/// Adds a row that gets its job only from a repair of the timer.
+const UNSEEN_INSERT: &str =
+    "set local session_replication_role = replica; select torture.change_appointment('insert', 1)";
+
 /// What happens to the table without a trigger firing.
 const UNSEEN_CHANGES: [&str; 4] = [
-    "set local session_replication_role = replica; select torture.change_appointment('insert', 1)",
+    UNSEEN_INSERT,
     "set local session_replication_role = replica; select torture.change_appointment('move', 2)",
     "alter table torture.appointment alter note type varchar(9), add if not exists extra integer",
     "alter table torture.appointment alter note type text, drop if exists extra",
@@ -99,7 +103,10 @@ async fn keep_operating(world: Rc<World>) {
 
 /// Repairs what the last changes have hidden from the timer, and ends the schedules.
 pub(super) async fn finish(world: &World) -> Result {
+    // The writers may have changed every hidden row again, which leaves nothing to repair.
+    world.postgres.run(UNSEEN_INSERT).await?;
     Killer::new(world, "timer").insist(world, REPAIR).await;
+
     let removal = "select postrider.delete_schedule(kind, key) from postrider.schedule
         where kind = 'reminder'";
     world.postgres.run(removal).await.map(drop)
