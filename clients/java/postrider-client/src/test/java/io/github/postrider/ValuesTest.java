@@ -11,6 +11,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 import io.github.postrider.PostriderException.Kind;
@@ -66,9 +67,12 @@ class ValuesTest extends DatabaseTest {
 					(batch) -> batch.deliveries().forEach((each) -> arrived.add(each.data())));
 		handlers.declare();
 
-		client.enqueueAll(db, sent.stream().map((each) -> KIND.job(each).header("text", header(each))).toList());
-		client.recordAll(db, sent.stream().map((each) -> TYPE.event("sample", each)).toList());
-		new Testing(handlers).runDue();
+		// A busy machine cannot run them all within the two minutes of one runDue.
+		for (List<Sample> part : sent.stream().gather(Gatherers.windowFixed(100)).toList()) {
+			client.enqueueAll(db, part.stream().map((each) -> KIND.job(each).header("text", header(each))).toList());
+			client.recordAll(db, part.stream().map((each) -> TYPE.event("sample", each)).toList());
+			new Testing(handlers).runDue();
+		}
 
 		assertThat(arrived).containsExactlyInAnyOrderElementsOf(Stream.concat(sent.stream(), sent.stream()).toList());
 	}
