@@ -148,10 +148,14 @@ async fn recover(
             return site.verify().await;
         }
 
-        let is_urgent = |report: &Report| urgent.contains(&report.name.as_str());
-        if reports.iter().any(is_urgent) {
-            reports.retain(is_urgent);
+        // Some troubles also stop the engine, and advice about jobs cannot help until it is back.
+        for names in [urgent, &["processes"]] {
+            let comes_first = |report: &Report| names.contains(&report.name.as_str());
+            if reports.iter().any(comes_first) {
+                reports.retain(comes_first);
+            }
         }
+
         let report = &reports[choose() % reports.len()];
         reports = follow(&mut site, report, choose()).await;
     }
