@@ -8,6 +8,7 @@ import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 import io.github.postrider.JobKind;
@@ -36,6 +37,12 @@ class CronTests {
 
 	private static final int EXPRESSIONS = (System.getenv("POSTRIDER_TEST_LONG") != null) ? 3000 : 150;
 
+	/**
+	 * The expressions in one database. Each {@code runDue} declares all of them, but
+	 * fires only about a hundred.
+	 */
+	private static final int PART_SIZE = 300;
+
 	private static final int CATCH_UP_MAX = 20;
 
 	private final Random random = new Random(1);
@@ -56,6 +63,28 @@ class CronTests {
 						"0 0 0 L,LW * ?", "0 0 0 * * SUN-SUN", "@midnight", "@weekly", "@annually"));
 		Stream.generate(this::expression).filter(CronTests::ticksOften).limit(EXPRESSIONS).forEach(crons::add);
 
+		crons.stream().gather(Gatherers.windowFixed(PART_SIZE)).forEach(CronTests::assertTicksAsInSpring);
+	}
+
+	@Test
+	void withoutStrictEitherDayFieldMayMatchAndOtherTextsStay() {
+		for (String cron : List.of("0 0 0 13 * FRI", "0  0 0 * * 1-5", "0 0 * * */2", "0 0 0 13 * +FRI", "nonsense")) {
+			assertThat(SpringCron.forEngine(cron, false)).isEqualTo(cron);
+		}
+		assertThat(SpringCron.forEngine("0 0 0 1/1 * */2", false)).isEqualTo("0 0 0 1/1 * +MON,WED,FRI,SUN");
+	}
+
+	@Test
+	void weekdaysThatAnEarlierVersionCountedFromSundayGetAWarningWithBothMeanings() {
+		assertThat(SpringCron.warningOfWeekdays("0 0 0 * * */2").orElseThrow())
+			.contains("are MON,WED,FRI,SUN, as in @Scheduled, but were TUE,THU,SAT,SUN in");
+
+		for (String cron : List.of("0 0 0 * * */1", "0 0 0 */2 * 1-5/2", "0 0 * * */2", "nonsense")) {
+			assertThat(SpringCron.warningOfWeekdays(cron)).isEmpty();
+		}
+	}
+
+	private static void assertTicksAsInSpring(List<String> crons) {
 		try (TestDatabase database = TestDatabase.create()) {
 			SingleConnectionDataSource connection = new SingleConnectionDataSource(database.jdbcUrl(), true);
 			JdbcTemplate sql = new JdbcTemplate(connection);
@@ -81,24 +110,6 @@ class CronTests {
 			}
 			connection.destroy();
 			assertThat(differing).isEmpty();
-		}
-	}
-
-	@Test
-	void withoutStrictEitherDayFieldMayMatchAndOtherTextsStay() {
-		for (String cron : List.of("0 0 0 13 * FRI", "0  0 0 * * 1-5", "0 0 * * */2", "0 0 0 13 * +FRI", "nonsense")) {
-			assertThat(SpringCron.forEngine(cron, false)).isEqualTo(cron);
-		}
-		assertThat(SpringCron.forEngine("0 0 0 1/1 * */2", false)).isEqualTo("0 0 0 1/1 * +MON,WED,FRI,SUN");
-	}
-
-	@Test
-	void weekdaysThatAnEarlierVersionCountedFromSundayGetAWarningWithBothMeanings() {
-		assertThat(SpringCron.warningOfWeekdays("0 0 0 * * */2").orElseThrow())
-			.contains("are MON,WED,FRI,SUN, as in @Scheduled, but were TUE,THU,SAT,SUN in");
-
-		for (String cron : List.of("0 0 0 * * */1", "0 0 0 */2 * 1-5/2", "0 0 * * */2", "nonsense")) {
-			assertThat(SpringCron.warningOfWeekdays(cron)).isEmpty();
 		}
 	}
 
