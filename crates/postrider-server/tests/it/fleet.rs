@@ -8,7 +8,6 @@ use postrider::Database;
 use postrider_embedded::PrivateServer;
 use postrider_testkit::{TestDatabase, TestServer, wait_until};
 use tokio::task::JoinSet;
-use tokio_postgres::Client;
 
 use crate::program::{Running, command, end};
 
@@ -45,7 +44,7 @@ async fn shop(server: &PrivateServer) -> String {
 }
 
 /// Returns the orders, and the deliveries that are missing or misplaced.
-async fn verdict(client: &Client) -> [i64; 3] {
+async fn verdict(client: &tokio_postgres::Client) -> [i64; 3] {
     let row = client.query_one("table verdict", &[]).await.unwrap();
     [row.get(0), row.get(1), row.get(2)]
 }
@@ -96,27 +95,15 @@ impl World {
         for (number, (url, is_listed)) in self.databases.iter().enumerate() {
             if *is_listed && servers.contains(&(number % 2)) {
                 let client = Database::new(url).unwrap().connect().await.unwrap();
-                let [orders, ..] = verdict(&client).await;
-                self.wait_for_bookings(number, &client, orders + 1).await;
+                let [before, ..] = verdict(&client).await;
+                wait_until("a database delivers", PATIENCE, async || {
+                    let [orders, missing, _] = verdict(&client).await;
+                    let logs = || Vec::from_iter(self.processes.iter().map(Running::err));
+                    let state = || format!("d{number}: {missing} of {orders}: {:#?}", logs());
+                    (orders - missing > before).then_some(()).ok_or_else(state)
+                })
+                .await;
             }
-        }
-    }
-
-    /// Waits until the ledger of database `number` has `wanted` orders.
-    ///
-    /// A database that was off the list has a backlog, which a busy machine may need minutes for.
-    /// So the wait fails only when the ledger stops growing.
-    async fn wait_for_bookings(&self, number: usize, client: &Client, wanted: i64) {
-        let mut booked = 0;
-        while booked < wanted {
-            let before = booked;
-            booked = wait_until("a database delivers", PATIENCE, async || {
-                let [orders, missing, _] = verdict(client).await;
-                let logs = || Vec::from_iter(self.processes.iter().map(Running::err));
-                let state = || format!("d{number}: {missing} of {orders}: {:#?}", logs());
-                Some(orders - missing).filter(|now| *now > before).ok_or_else(state)
-            })
-            .await;
         }
     }
 
@@ -188,12 +175,8 @@ async fn torture_loses_repeats_and_reorders_nothing() {
     world.databases.iter_mut().for_each(|(_, is_listed)| *is_listed = true);
     world.write_list();
     world.producers.shutdown().await;
-    for (number, (url, _)) in world.databases.iter().enumerate() {
+    for (url, _) in &world.databases {
         let client = Database::new(url).unwrap().connect().await.unwrap();
-        let [orders, ..] = verdict(&client).await;
-        world.wait_for_bookings(number, &client, orders).await;
-
-        // A stopped producer's last order may commit after that count.
         wait_until("every order is booked once, in its place", PATIENCE, async || {
             let found = verdict(&client).await;
             let is_whole = found[0] > 0 && found[1..] == [0, 0];
