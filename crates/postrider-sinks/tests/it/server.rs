@@ -1,7 +1,9 @@
 //! Dedicated brokers that a test can stop and restart on the same data directory.
 //!
-//! A broker's child processes share its process group and are stopped with it.
+//! A broker's child processes share its process group and are stopped with it. A test that fails
+//! prints the last output of its brokers.
 
+use std::fs::File;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -13,6 +15,11 @@ use crate::support::unique;
 
 /// The startup timeout. The slowest broker takes minutes while other tests keep the cores busy.
 const STARTS_WITHIN: Duration = Duration::from_secs(240);
+
+/// The file in a broker's directory that takes the output of all its starts.
+const OUTPUT: &str = "output.log";
+/// How many lines of that output a failed test prints.
+const LAST_LINES: usize = 40;
 
 /// Builds a broker's command from its data directory and port.
 type BuildCommand = Box<dyn Fn(&Path, u16) -> Command + Send + Sync>;
@@ -34,13 +41,17 @@ impl Server {
         let directory = std::env::temp_dir().join(unique("server"));
         std::fs::create_dir_all(&directory).unwrap();
         let port = free_port();
-        let server = Self { child: run(&build, &directory, port), build, directory, port };
+        let mut server = Self { child: run(&build, &directory, port), build, directory, port };
         server.wait().await;
         server
     }
 
-    async fn wait(&self) {
+    async fn wait(&mut self) {
         wait_until("the server accepts connections", STARTS_WITHIN, async || {
+            if let Some(status) = self.child.try_wait().unwrap() {
+                panic!("the server for port {} has ended with {status}", self.port);
+            }
+
             let connected = std::net::TcpStream::connect(("127.0.0.1", self.port));
             connected.map(drop).map_err(|error| error.to_string())
         })
@@ -92,19 +103,31 @@ impl Server {
         let output = command.args(["-n", &node(self.port)]).args(words).output().unwrap();
         assert!(output.status.success(), "{words:?}: {output:?}");
     }
+
+    fn print_last_output(&self) {
+        let output = std::fs::read(self.directory.join(OUTPUT)).unwrap_or_default();
+        let output = String::from_utf8_lossy(&output);
+        let lines: Vec<&str> = output.lines().collect();
+        let last = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
+        println!("The last output of the server for port {}:\n{last}\n", self.port);
+    }
 }
 
 impl Drop for Server {
     fn drop(&mut self) {
         self.end("KILL");
+        if std::thread::panicking() {
+            self.print_last_output();
+        }
         let _ = std::fs::remove_dir_all(&self.directory);
     }
 }
 
 fn run(build: &BuildCommand, directory: &Path, port: u16) -> Child {
+    let output = File::options().create(true).append(true).open(directory.join(OUTPUT)).unwrap();
     let mut command = build(directory, port);
     command.current_dir(directory).process_group(0);
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    command.stdin(Stdio::null()).stdout(output.try_clone().unwrap()).stderr(output);
     let child = command.spawn();
     child.unwrap_or_else(|error| panic!("{command:?}: {error}; `cargo xtask setup` installs it"))
 }
@@ -203,6 +226,8 @@ pub(crate) fn set_rabbitmq_env(command: &mut Command, directory: &Path, port: u1
         .env("RABBITMQ_CONFIG_FILE", directory.join("rabbitmq.conf"))
         .env("RABBITMQ_MNESIA_BASE", directory.join("data"))
         .env("RABBITMQ_LOG_BASE", directory.join("log"))
+        // The log goes to the standard output.
+        .env("RABBITMQ_LOGS", "-")
         .env("RABBITMQ_PID_FILE", directory.join("pid"))
         .env("RABBITMQ_ENABLED_PLUGINS_FILE", directory.join("plugins"));
 }
