@@ -36,7 +36,12 @@ fn node(id: usize, routes: [u16; 3], directory: &Path, port: u16) -> Command {
          cluster: {{ name: test, listen: \"127.0.0.1:{}\", routes: {all:?}, no_advertise: true }}",
         routes[id]
     );
-    server::nats_with(directory, port, &cluster)
+    let mut command = server::nats_with(directory, port, &cluster);
+
+    // NATS 2.10.27 has a race at its start: the goroutine that sends Raft's messages can run before
+    // the system account is stored, and that server then never joins. One thread avoids the race.
+    command.env("GOMAXPROCS", "1");
+    command
 }
 
 fn whole_stream() -> stream::Config {
