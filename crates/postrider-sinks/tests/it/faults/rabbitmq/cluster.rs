@@ -31,9 +31,11 @@ fn command(program: &str, id: usize, names_port: &str, directory: &Path, port: u
     command
 }
 
-fn write_files(directory: &Path) {
-    let peers =
-        (0..3).map(|id| format!("cluster_formation.classic_config.nodes.{id} = {}", name(id)));
+fn write_files(id: usize, directory: &Path) {
+    // A node lists no peer that starts after it. RabbitMQ 4 would look for that peer thirty times,
+    // which takes minutes, before it opens its port.
+    let peers = (0..=id)
+        .map(|peer| format!("cluster_formation.classic_config.nodes.{peer} = {}", name(peer)));
     let peers = peers.collect::<Vec<_>>().join("\n");
     let settings = format!("cluster_formation.peer_discovery_backend = classic_config\n{peers}\n");
     std::fs::write(directory.join("rabbitmq.conf"), settings).unwrap();
@@ -58,7 +60,7 @@ impl Cluster {
         for id in 0..3 {
             let names_port = names.port().to_string();
             let node = move |directory: &Path, port| {
-                write_files(directory);
+                write_files(id, directory);
                 version.apply(command("rabbitmq-server", id, &names_port, directory, port))
             };
             nodes.push(Server::start(node).await);
