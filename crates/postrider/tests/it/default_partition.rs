@@ -36,12 +36,23 @@ async fn fill_default_partition(fixture: &Fixture, events: i64) {
 
 const IN_NET: &str = "select count(*) from postrider.event_default";
 
+/// Starts a server on which only the test writes and takes locks.
+async fn quiet_server() -> PrivateServer {
+    let options = ServerOptions::fast_and_unsafe().setting("autovacuum", "off");
+    PrivateServer::start(options).await.unwrap()
+}
+
+/// Calls `make_partitions` until it returns 0. It also does that when autovacuum has locked a
+/// table, so this finishes the work only on a [`quiet_server`].
+async fn make_all_partitions(fixture: &Fixture) {
+    while fixture.count("select postrider.make_partitions(now(), 0)::bigint").await > 0 {}
+}
+
 /// A snapshot does not list a running transaction until a newer one has ended. So this needs a
 /// server on which nothing else writes.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_event_of_the_newest_open_transaction_survives_the_emptying() {
-    let options = ServerOptions::fast_and_unsafe().setting("autovacuum", "off");
-    let server = PrivateServer::start(options).await.unwrap();
+    let server = quiet_server().await;
     let fixture = Fixture::on(&server).await;
     fill_default_partition(&fixture, 100).await;
 
@@ -129,12 +140,13 @@ async fn copies_that_somebody_dropped_are_made_anew() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_few_events_on_each_of_many_expired_days_get_no_partitions() {
-    let fixture = Fixture::new().await;
+    let server = quiet_server().await;
+    let fixture = Fixture::on(&server).await;
     let old = "insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)
         select nextval('postrider.event_seq'), now() - interval '1 day' * greatest(310 - n, 2),
           gen_random_uuid(), '', 'a.b', n, 'k', '{}' from generate_series(1, 5400) n";
     fixture.sql(old).await;
-    while fixture.count("select postrider.make_partitions(now(), 0)::bigint").await > 0 {}
+    make_all_partitions(&fixture).await;
 
     // Yesterday has a partition too if the tests began before midnight.
     let days = "select count(*) from postrider.partitions_of('event') where day < current_date - 1";
@@ -145,14 +157,15 @@ async fn a_few_events_on_each_of_many_expired_days_get_no_partitions() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier: takes long"]
 async fn more_retained_days_than_can_leave_together_leave_in_turns() {
-    let fixture = Fixture::new().await;
+    let server = quiet_server().await;
+    let fixture = Fixture::on(&server).await;
     let old =
         "update postrider.setting set event_retention = '90 days', inbox_retention = '100 days';
         insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)
         select nextval('postrider.event_seq'), now() - interval '1 day' * (1 + n % 42),
           gen_random_uuid(), '', 'a.b', n, 'k', '{}' from generate_series(1, 42000) n";
     fixture.sql(old).await;
-    while fixture.count("select postrider.make_partitions(now(), 0)::bigint").await > 0 {}
+    make_all_partitions(&fixture).await;
     assert_eq!(fixture.count(IN_NET).await, 0);
     assert_eq!(fixture.count("select count(distinct seq) from postrider.event").await, 42_000);
 }
