@@ -3,7 +3,7 @@
 	<modelVersion>4.0.0</modelVersion>
 	<groupId>io.github.postrider</groupId>
 	<artifactId>postrider-parent</artifactId>
-	<version>0.4.0</version>
+	<version>0.5.0</version>
 	<packaging>pom</packaging>
 
 	<name>Postrider for Java</name>

@@ -8,4 +8,4 @@ resources:
 images:
   - name: postrider
     newName: registry.example.com/postrider
-    newTag: 0.4.0
+    newTag: 0.5.0

@@ -5,7 +5,7 @@
 	<parent>
 		<groupId>io.github.postrider</groupId>
 		<artifactId>postrider-parent</artifactId>
-		<version>0.4.0</version>
+		<version>0.5.0</version>
 		<relativePath />
 	</parent>
 	<groupId>shop</groupId>
@@ -38,7 +38,7 @@
 		<dependency>
 			<groupId>io.github.postrider</groupId>
 			<artifactId>postrider-spring-boot-starter</artifactId>
-			<version>0.4.0</version>
+			<version>0.5.0</version>
 		</dependency>
 	</dependencies>
 

@@ -441,11 +441,11 @@ const FUNCTIONS_HASH: u64 = 0x83c2_8b91_27bc_bada;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
-const LAST_RELEASED: i32 = 80;
+const LAST_RELEASED: i32 = 92;
 
 /// The [`crate::schema::fnv1a`] hash of the migrations up to [`LAST_RELEASED`].
 #[cfg(test)]
-const RELEASED_HASH: u64 = 0xadb7_69c4_5b67_8bae;
+const RELEASED_HASH: u64 = 0x959a_f0dd_a77c_3139;
 
 /// How many days of partitions are created in advance.
 pub(crate) const PARTITION_DAYS_AHEAD: i32 = 7;

@@ -4,7 +4,7 @@
 	<parent>
 		<groupId>io.github.postrider</groupId>
 		<artifactId>postrider-spring-tests</artifactId>
-		<version>0.4.0</version>
+		<version>0.5.0</version>
 	</parent>
 	<artifactId>postrider-spring-tests-boot3</artifactId>
 
