@@ -204,6 +204,7 @@ listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'keep_record', 'execute'),
   ('engine', 'function', 'leave_wait', 'execute'),
   ('engine', 'function', 'load_steps', 'execute'),
+  ('engine', 'function', 'meant_tenant', 'execute'),
   ('engine', 'function', 'next_group_calls', 'execute'),
   ('engine', 'function', 'next_wait_calls', 'execute'),
   ('engine', 'function', 'next_wait_feeds', 'execute'),

@@ -97,6 +97,8 @@ async fn an_empty_group_that_may_have_been_meant_for_another_tenant_finishes_onc
     let fixture = declared().await;
     let member = r#"select enqueue_many('[{"kind": "k", "group": "g", "tenant": "acme"}]')"#;
     fixture.sql(&format!("{member}; select close_group('g', 'a'); {FINISH}")).await;
+    // A test's run does not wait for that group.
+    fixture.engine().run_due().await.unwrap();
     assert_eq!(fixture.count("select count(*) from event").await, 0);
 
     fixture.sql(&format!("select close_group('g', 'a', 'acme'); {FINISH}")).await;

@@ -35,7 +35,7 @@ select not (:counts_owed
   and not exists (select from {schema}.job_group g where g.cancel_from is not null)
   and not (:counts_owed and exists (select from {schema}.wait_call))
 
-  -- No closed group is about to finish.
+  -- No closed group is about to finish. An empty one may wait for another tenant's instead.
   and not exists (
     select from {schema}.job_group g
     where g.finished_at is null
@@ -43,7 +43,8 @@ select not (:counts_owed
       and not exists (
         select from {schema}.group_member m
         join {schema}.job j on j.id = m.job_id
-        where m.group_id = g.id))
+        where m.group_id = g.id)
+      and {schema}.meant_tenant(g) is null)
 
   -- None of the subscriptions has a job that runs or is due, a lane that is busy or due, or a
   -- replay.

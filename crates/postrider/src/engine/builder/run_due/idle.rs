@@ -36,13 +36,12 @@ impl Work {
     }
 
     pub(super) async fn until_idle(&self) -> Result<(), Error> {
-        let pause_max = if self.is_test { PAUSE_MIN } else { PAUSE_MAX };
         let began = Instant::now();
         let mut last_wake_up = 0;
 
         while !self.is_idle().await? {
             waits::round(&self.engine.store, &self.engine.signals, &mut last_wake_up).await?;
-            sleep((began.elapsed() / 10).clamp(PAUSE_MIN, pause_max)).await;
+            sleep((began.elapsed() / 10).clamp(PAUSE_MIN, PAUSE_MAX)).await;
         }
         Ok(())
     }
