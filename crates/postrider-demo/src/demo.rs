@@ -14,6 +14,7 @@
 mod args;
 mod chaos;
 mod db;
+mod deadline;
 mod failure;
 mod fulfilment;
 mod handling;
@@ -44,6 +45,7 @@ use tokio::time::Instant;
 pub use args::Args;
 use chaos::Chaos;
 use db::DemoDb;
+use deadline::Deadline;
 use failure::Failure;
 use monitor::Monitor;
 use partners::Partners;
@@ -198,7 +200,6 @@ async fn run_workload(
     };
     tasks.spawn(async { chaos.run().await.map_err(|failure| failure.while_doing("killing")) });
 
-    let limit = args.give_up_after.map_or(60.0 + target as f64 / 100.0, f64::from);
     let mut monitor = Monitor {
         client: db.database("watch").connect().await?,
         progress: progress.clone(),
@@ -206,7 +207,7 @@ async fn run_workload(
         tally,
         view: view.clone(),
         stats: Stats { target, ..Stats::default() },
-        deadline: Instant::now() + Duration::from_secs_f64(limit),
+        deadline: Deadline::new(args.give_up_after),
     };
 
     let finished = tokio::select! {

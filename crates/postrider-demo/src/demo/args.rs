@@ -57,7 +57,7 @@ pub struct Args {
     /// Print the verdict as one line of JSON.
     #[arg(long)]
     pub(super) json: bool,
-    /// Timeout for the run [default: one minute, plus one for every 6000 events].
+    /// Timeout for the run [default: a minute without progress].
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
     pub(super) give_up_after: Option<u32>,
     /// Recompute the verdict from the data left by a run with --keep.

@@ -11,6 +11,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 use tokio_postgres::{Client, Row};
 
+use super::deadline::Deadline;
 use super::failure::Failure;
 use super::numbers::thousands;
 use super::progress::Progress;
@@ -32,7 +33,7 @@ pub(super) struct Monitor {
     pub(super) tally: Arc<Tally>,
     pub(super) view: View,
     pub(super) stats: Stats,
-    pub(super) deadline: Instant,
+    pub(super) deadline: Deadline,
 }
 
 /// The counts at the start of a rate window.
@@ -62,7 +63,7 @@ impl Monitor {
             if complete && unfinished == 0 {
                 return Ok(());
             }
-            if Instant::now() >= self.deadline {
+            if self.deadline.has_passed(self.stats.recorded + self.stats.handled, Instant::now()) {
                 return Err(Failure::new(self.missing(open_fanouts - self.stats.owed)));
             }
 

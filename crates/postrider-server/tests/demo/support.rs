@@ -34,9 +34,7 @@ impl Ended {
 
 /// Builds the command that runs the demo on a test database.
 pub(crate) fn demo(database: &TestDatabase, arguments: &str) -> Command {
-    // A busy machine needs more than the demo's own minute.
-    let limit = if arguments.contains("--give-up-after") { "" } else { "--give-up-after 300" };
-    program(database, &format!("demo {arguments} {limit}"))
+    program(database, &format!("demo {arguments}"))
 }
 
 /// Builds a command that runs the binary on a test database.
