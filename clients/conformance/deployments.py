@@ -10,7 +10,7 @@ import re
 import signal
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 import leftovers
 import table
@@ -21,8 +21,6 @@ from play import RowError
 from process import Worker
 
 POLL_SECONDS = 0.05
-# The seeds whose jobs share the worker's starts.
-ROUND = 8
 KEY = re.compile(r"[0-9a-f-]{36}")
 
 
@@ -32,11 +30,10 @@ class Deployments:
         self._leftovers = leftovers.for_language(language)
         self._failed: set[str] = set()
 
-    def run(self, count: int) -> int:
-        """Changes as many programs at each point, and returns how many trials have failed."""
-        for first in range(0, count, ROUND):
-            seeds = range(first, min(first + ROUND, count))
-            left = self._leftovers if first == 0 else []
+    def run(self, rounds: Iterable[range]) -> int:
+        """Changes the programs of these seeds at each point, and returns how many trials failed."""
+        for seeds in rounds:
+            left = self._leftovers if seeds.start == 0 else []
             self._play_silent(at_every_point(seeds, is_declared=False), left)
             self._play_declared(at_every_point(seeds, is_declared=True))
 

@@ -20,6 +20,9 @@ from trials import Trials
 
 POLL_SECONDS = 0.1
 LOG_BYTES_SHOWN = 4000
+# How many programs share the worker's starts. A job that holds keeps one of the worker's 50 slots.
+PROGRAMS_AT_ONCE = 30
+CHANGES_AT_ONCE = 8
 
 Runner = Callable[[Database, Worker, float], Trials | Deployments]
 
@@ -35,6 +38,9 @@ def parse_arguments() -> argparse.Namespace:
     )
     parser.add_argument(
         "--changes", type=int, metavar="COUNT", help="change generated programs while they run"
+    )
+    parser.add_argument(
+        "--seconds", type=float, default=0, help="go on with further programs for this long"
     )
     parser.add_argument("language", help="the name by which the table's exceptions know the worker")
     parser.add_argument("command", nargs=argparse.REMAINDER, help="starts the worker")
@@ -122,11 +128,24 @@ def run_rows(rows: list[table.Row], command: list[str], patience: float) -> int:
     return failures
 
 
-def run_programs(runner: Runner, count: int, command: list[str], patience: float) -> int:
+def rounds(count: int, size: int, seconds: float) -> Iterator[range]:
+    """Yields the seeds of `count` programs in rounds, and further ones until the time is over."""
+    end = time.monotonic() + seconds
+    first = 0
+    while first < count or time.monotonic() < end:
+        last = min(first + size, count) if first < count else first + size
+        print(f"programs {first} to {last - 1}", flush=True)
+        yield range(first, last)
+        first = last
+
+
+def run_programs(
+    runner: Runner, seeds: Iterator[range], command: list[str], patience: float
+) -> int:
     with temporary_database() as database, tempfile.TemporaryDirectory() as folder:
         worker = Worker(command, Path(folder))
         try:
-            failures = runner(database, worker, patience).run(count)
+            failures = runner(database, worker, patience).run(seeds)
         except RowError as error:
             print(f"FAILED {error}")
             failures = 1
@@ -135,7 +154,7 @@ def run_programs(runner: Runner, count: int, command: list[str], patience: float
 
     if failures:
         show_log(worker)
-    print(f"{count} programs, {failures} failures")
+    print(f"{failures} failures")
     return failures
 
 
@@ -149,7 +168,9 @@ def main() -> int:
     if count := arguments.programs or arguments.changes:
         deployments = partial(Deployments, language=arguments.language)
         runner: Runner = Trials if arguments.programs else deployments
-        return 1 if run_programs(runner, count, arguments.command, arguments.patience) else 0
+        size = PROGRAMS_AT_ONCE if arguments.programs else CHANGES_AT_ONCE
+        seeds = rounds(count, size, arguments.seconds)
+        return 1 if run_programs(runner, seeds, arguments.command, arguments.patience) else 0
 
     chosen = [row for row in table.load() if arguments.only in row.rule]
     if not chosen:

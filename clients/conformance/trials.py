@@ -8,7 +8,7 @@ import json
 import signal
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from random import Random
 
 import table
@@ -18,8 +18,6 @@ from process import Worker
 from programs import EARLY, LATE, Program
 
 POLL_SECONDS = 0.05
-# A job that holds keeps one of the worker's 50 slots.
-ROUND = 30
 
 
 class Trials:
@@ -27,11 +25,10 @@ class Trials:
         self._database, self._worker, self._patience = database, worker, patience
         self._gates: set[str] = set()
 
-    def run(self, count: int) -> int:
-        """Runs as many programs in each way, and returns how many trials have failed."""
+    def run(self, rounds: Iterable[range]) -> int:
+        """Runs the programs of these seeds in each way, and returns how many trials have failed."""
         failures = 0
-        for first in range(0, count, ROUND):
-            seeds = range(first, min(first + ROUND, count))
+        for seeds in rounds:
             failures += self._play([Program(seed, f"straight{seed}") for seed in seeds])
 
             for end in (signal.SIGTERM, signal.SIGKILL):

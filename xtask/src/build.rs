@@ -23,9 +23,6 @@ const COMPILER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/build/compiler.
 /// All targets that the tests need.
 pub(crate) const EVERYTHING: &[&str] = &["--lib", "--bins", "--tests", "--examples"];
 
-/// The package whose tests run old programs. It needs all features of the libraries.
-pub(crate) const RELEASED: &str = "postrider-released";
-
 /// The variable that makes the demo and the basic tests use the full build.
 const FULL_BUILD: &str = "POSTRIDER_FULL_BUILD";
 
@@ -57,8 +54,8 @@ impl Build {
     /// features of each dependency, so every command of this build selects all of them.
     pub(crate) fn packages(self) -> &'static [&'static str] {
         match self {
-            Self::Basic => &["--workspace", "--exclude", RELEASED],
-            Self::Full => &["--workspace", "--exclude", RELEASED, "--all-features"],
+            Self::Basic => &["--workspace"],
+            Self::Full => &["--workspace", "--all-features"],
         }
     }
 

@@ -1,13 +1,12 @@
 //! `cargo xtask check`: everything but the tests that must pass before a change is merged.
 //!
 //! All checks run even after a failure. Those that need no build run beside it, because they
-//! often wait for downloads or use only one core. `--long` adds those that compile or install
-//! much that nothing else needs.
+//! often wait for downloads or use only one core. `--long` instead runs those that compile or
+//! install much that nothing else needs.
 
 use crate::process::{Failed, announce, cargo, output, run as run_command, run_quietly};
 use crate::setup::{self, Purpose};
 use crate::summary::Summary;
-use crate::systems::Extent;
 use crate::{
     build, clients, compare, deploy, documentation, features, package, site, systems, tidy,
 };
@@ -34,20 +33,15 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
 
     let summary = Summary::default();
     setup::run(Purpose::Quick, false).await?;
-    let (of_sources, of_build) =
-        tokio::join!(check_sources(&summary, is_long), check_build(&summary, is_long));
-
-    // The site needs the tools of the first, and the documentation of the second.
-    let mut checks = Checks { summary: &summary, failures: Vec::new() };
-    if of_sources.is_ok() && of_build.is_ok() {
-        checks.run("site", site::assemble()).await?;
-    }
-    let of_site = checks.failures;
+    let failures = if is_long {
+        Box::pin(check_the_rest(&summary)).await
+    } else {
+        let (of_sources, of_build) = tokio::join!(check_sources(&summary), check_build(&summary));
+        of_sources
+            .and_then(|of_sources| Ok(Vec::from_iter(of_sources.into_iter().chain(of_build?))))
+    };
     summary.publish();
-
-    let mut failures = of_sources?;
-    failures.extend(of_build?);
-    failures.extend(of_site);
+    let failures = failures?;
 
     announce(if failures.is_empty() { "all checks passed" } else { "these checks failed" });
     for failure in &failures {
@@ -57,7 +51,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
 }
 
 /// Installs all tools, and runs the checks that need no build. Returns their failures.
-async fn check_sources(summary: &Summary, is_long: bool) -> anyhow::Result<Vec<anyhow::Error>> {
+async fn check_sources(summary: &Summary) -> anyhow::Result<Vec<anyhow::Error>> {
     let mut checks = Checks { summary, failures: Vec::new() };
 
     checks.run("formatting", run_command(cargo(["fmt", "--all", "--check"]))).await?;
@@ -68,36 +62,49 @@ async fn check_sources(summary: &Summary, is_long: bool) -> anyhow::Result<Vec<a
     summary.time("installing tools", setup::run(Purpose::Ci, false)).await?;
     checks.run("deployment files", deploy::run()).await?;
     checks.run("packaging", package::lint()).await?;
-    checks.run("clients", clients::lint()).await?;
+    checks.run("Python", clients::lint_python()).await?;
+    checks.run("Node", clients::lint_node()).await?;
+    checks.run("Java", clients::lint_java()).await?;
     checks.run("sources of the comparison", compare::lint_sources()).await?;
     checks.run("dependencies", dependencies()).await?;
-
-    let extent = if is_long { Extent::Program } else { Extent::SystemCrates };
-    checks.run("other systems", systems::lint(extent)).await?;
-    if is_long {
-        checks.run("comparison, against the peers", compare::lint_against_peers()).await?;
-    }
 
     Ok(checks.failures)
 }
 
-/// Builds everything with Clippy, and runs the checks that reuse that build. Returns their
-/// failures.
-async fn check_build(summary: &Summary, is_long: bool) -> anyhow::Result<Vec<anyhow::Error>> {
-    let mut checks = Checks { summary, failures: Vec::new() };
-    let built =
-        summary.time("build with Clippy", build::run(&["build"], build::EVERYTHING)).await?;
-    checks.note(built.without_warnings())?;
+/// Builds everything with Clippy. Returns the failure if there is a warning.
+async fn check_build(summary: &Summary) -> anyhow::Result<Option<anyhow::Error>> {
+    Ok(build_everything(summary).await?.without_warnings().err())
+}
 
-    // Each of these uses one core, so they run concurrently.
-    let (documented, chosen) = tokio::join!(
-        summary.time("documentation", documentation::run(&built.artifacts)),
-        summary.time("feature sets", features::run(&built.artifacts, is_long)),
-    );
-    checks.note(documented)?;
-    checks.note(chosen)?;
+async fn build_everything(summary: &Summary) -> anyhow::Result<build::Built> {
+    summary.time("build with Clippy", build::run(&["build"], build::EVERYTHING)).await
+}
 
-    Ok(checks.failures)
+/// Runs the checks of the long tier. Returns their failures.
+async fn check_the_rest(summary: &Summary) -> anyhow::Result<Vec<anyhow::Error>> {
+    summary.time("installing tools", setup::everything()).await?;
+    let built = build_everything(summary).await?;
+
+    // Most of these use one core.
+    let with_the_build = async {
+        let mut checks = Checks { summary, failures: Vec::new() };
+        checks.run("documentation", documentation::run(&built.artifacts)).await?;
+        checks.run("site", site::assemble()).await?;
+        checks.run("feature sets", features::run(&built.artifacts)).await?;
+        anyhow::Ok(checks.failures)
+    };
+    let without_it = async {
+        let mut checks = Checks { summary, failures: Vec::new() };
+        checks
+            .run("Python, in other checkers and systems", clients::check_python_further())
+            .await?;
+        checks.run("other systems", systems::lint()).await?;
+        checks.run("comparison, against the peers", compare::lint_against_peers()).await?;
+        anyhow::Ok(checks.failures)
+    };
+
+    let (failures, more) = tokio::join!(with_the_build, without_it);
+    Ok(failures?.into_iter().chain(more?).collect())
 }
 
 /// A series of checks, which only an interrupt ends early.
@@ -107,19 +114,13 @@ struct Checks<'a> {
 }
 
 impl Checks<'_> {
-    /// Waits for a check, and notes its time and its result.
+    /// Waits for a check, and notes its time. Keeps its failure for the end.
     async fn run(
         &mut self,
         name: &str,
         check: impl Future<Output = anyhow::Result<()>>,
     ) -> anyhow::Result<()> {
-        let result = self.summary.time(name, check).await;
-        self.note(result)
-    }
-
-    /// Keeps a check's failure for the end.
-    fn note(&mut self, result: anyhow::Result<()>) -> anyhow::Result<()> {
-        match result {
+        match self.summary.time(name, check).await {
             Err(error) if Failed::is_interrupt(&error) => return Err(error),
             Err(error) => {
                 eprintln!("{error:#}");

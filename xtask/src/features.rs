@@ -12,7 +12,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// The feature sets to check for each crate: the common ones, and those that compile quickly.
+/// The feature sets to check for each crate. Other features only add to code that all these share.
 const FEATURE_SETS: [(&str, &[&str]); 4] = [
     (
         "postrider",
@@ -26,19 +26,13 @@ const FEATURE_SETS: [(&str, &[&str]); 4] = [
             "sea-orm",
             "opentelemetry",
             "engine",
+            "engine,sqlx",
+            "webhook",
         ],
     ),
-    ("postrider-sinks", &["", "default"]),
-    ("postrider-http", &["default"]),
-    ("postrider-cli", &["default"]),
-];
-
-/// The sets that `check --long` adds. Other features only add to code that all these share.
-const LONG_FEATURE_SETS: [(&str, &[&str]); 4] = [
-    ("postrider", &["engine,sqlx", "webhook"]),
-    ("postrider-sinks", &["trial", "kafka", "pubsub", "sns", "sqs"]),
-    ("postrider-http", &[""]),
-    ("postrider-cli", &[""]),
+    ("postrider-sinks", &["", "default", "trial", "kafka", "pubsub", "sns", "sqs"]),
+    ("postrider-http", &["", "default"]),
+    ("postrider-cli", &["", "default"]),
 ];
 
 /// Checks each feature set, using the libraries found in `artifacts`.
@@ -46,10 +40,9 @@ const LONG_FEATURE_SETS: [(&str, &[&str]); 4] = [
 /// # Errors
 ///
 /// If the compiler emits a warning.
-pub(crate) async fn run(artifacts: &[Artifact], is_long: bool) -> anyhow::Result<()> {
+pub(crate) async fn run(artifacts: &[Artifact]) -> anyhow::Result<()> {
     announce("feature sets");
-    let long = LONG_FEATURE_SETS.into_iter().filter(|_| is_long);
-    for (name, choices) in FEATURE_SETS.into_iter().chain(long) {
+    for (name, choices) in FEATURE_SETS {
         check(artifacts, name, choices).await?;
     }
     Ok(())

@@ -18,8 +18,8 @@ mod memory;
 mod mutants;
 mod package;
 mod process;
+mod processor_time;
 mod quick;
-mod released;
 mod services;
 mod setup;
 mod site;
@@ -43,21 +43,21 @@ Tasks:
   test                 the basic tests: every guarantee and each feature's main path
   test -- ARGUMENTS    any tests that need only Rust and PostgreSQL; takes the arguments of
                        `cargo test`
-  test --full          the tests of CI: also brokers, other languages and old programs. Installs
+  test --full          the tests of CI: also brokers, other languages and old dumps. Installs
                        their tools; `--anyway` continues if that fails, and `--without-basic`
                        leaves out the basic tests
-  test --long          all tests, those that have two sizes at the larger one. `--part=NAME`, which
-                       may be repeated, runs only engine, program, panel, clients, brokers,
-                       releases or torture
+  test --long          all tests, those that have two sizes at the larger one. `--without-full`
+                       leaves out what CI runs in the same way. `--part=NAME`, which may be
+                       repeated, runs only engine, program, panel, clients, brokers or torture
   setup                install the tools that tests and checks need
   tidy                 check links, and the project rules that no other tool covers
   site [--serve]       build the manual and the libraries' references as a site in
                        target/site/html, or serve the manual while you edit; HOST:PORT may follow
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
-  check [--long]       the lints and checks; .ci/run adds the basic and the full tests. `--long`
-                       adds `systems`, rare feature sets, and the lints of the peers' adapters
+  check                the linters and type checkers; .ci/run adds the basic and the full tests
+  check --long         the other checks: documentation, the site, feature sets, `systems`, and the
+                       peers' adapters
   systems              lint the whole program for Windows and macOS
-  released             prepare the released programs and sources for the compatibility tests
   sql NAME             print a statement or a file of functions as the server gets it; see --help
   mutants [NAMES]      break statements on purpose, and check that tests or torture runs notice
   compare [OPTIONS]    measure Postrider beside other PostgreSQL job queues; see --help
@@ -80,8 +80,11 @@ async fn main() -> ExitCode {
         Some((task, rest)) => (task.as_str(), rest),
         None => ("help", &[][..]),
     };
+    if task == test::timed::TASK {
+        return test::timed::run(rest).await.unwrap_or_else(|error| fail(&error));
+    }
     if ["test", "mutants"].contains(&task) {
-        memory::use_for_temp_files();
+        memory::use_for_tests();
     }
     // All tasks run in the root of the repository.
     let xtask =
@@ -98,8 +101,7 @@ async fn main() -> ExitCode {
         ("site", rest) => site::run(rest).await,
         ("quick", []) => quick::run().await,
         ("check", rest) => Box::pin(check::run(rest)).await,
-        ("systems", []) => systems::lint(systems::Extent::Program).await,
-        ("released", []) => released::prepare().await,
+        ("systems", []) => systems::lint().await,
         ("sql", rest) => sql::run(rest),
         ("mutants", rest) => mutants::run(rest).await,
         ("compare", rest) => compare::run(rest).await,
@@ -111,7 +113,7 @@ async fn main() -> ExitCode {
             println!("{HELP}");
             return ExitCode::SUCCESS;
         }
-        ("setup" | "tidy" | "quick" | "systems" | "released", [argument, ..]) => {
+        ("setup" | "tidy" | "quick" | "systems", [argument, ..]) => {
             Err(anyhow::anyhow!("`cargo xtask {task}` takes no arguments, but got {argument:?}"))
         }
         (other, _) => Err(anyhow::anyhow!("unknown task {other:?}\n\n{HELP}")),

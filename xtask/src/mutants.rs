@@ -36,7 +36,7 @@ pub(crate) async fn run(names: &[String]) -> anyhow::Result<()> {
     let mut mutants = list::read(Path::new("."))?;
     mutants.retain(|one| names.is_empty() || names.iter().any(|name| one.name.contains(name)));
     ensure!(!mutants.is_empty(), "no mutant in xtask/mutants has such a name");
-    let services = services::start(false).await?;
+    let services = services::start(1, false).await?;
     let scratch = std::path::absolute(format!("target/mutants/{}", std::process::id()))?;
     std::fs::create_dir_all(&scratch)?;
     let result = judge_all(&mutants, &services, &scratch).await;
@@ -75,6 +75,10 @@ async fn judge_all(mutants: &[Mutant], services: &Services, scratch: &Path) -> a
                 finding(&copy, options, rule, scratch).await?
             }
         };
+        for (_, url) in services.servers() {
+            services::postgresql::drop_test_databases(&url).await?;
+        }
+
         let verdict = match (&catcher, &mutant.survives) {
             (Some(catcher), _) => format!("caught by {catcher}"),
             (None, Some(reason)) => format!("survived, as expected: {reason}"),

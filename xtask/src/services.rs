@@ -4,22 +4,12 @@
 //! A missing broker is reported with installation instructions, and the tests that need it fail
 //! instead of being skipped.
 
-mod databases;
 mod kafka;
 mod moto;
+pub(crate) mod postgresql;
 
-use anyhow::{Context as _, bail};
-use postrider_embedded::{
-    BrokerError, BrokerKind, PrivateBroker, PrivateServer, ServerOptions, StartError,
-};
-use tokio::task::JoinHandle;
-
-/// Where tests find PostgreSQL.
-const DATABASE_VARIABLE: &str = "POSTRIDER_TEST_DATABASE_URL";
-/// A file system in memory, on Linux.
-const MEMORY: &str = "/dev/shm";
-/// The free space that the server for the tests may need, with room to spare.
-const SERVER_BYTES: u128 = 6 << 30;
+use anyhow::bail;
+use postrider_embedded::{BrokerError, BrokerKind, PrivateBroker, PrivateServer};
 
 /// One service.
 #[derive(Debug)]
@@ -41,8 +31,8 @@ enum State {
 /// A process that we have to stop.
 #[derive(Debug)]
 enum Process {
+    PostgreSql(Vec<PrivateServer>),
     // Boxed, because they are much larger than the other variants of `State`.
-    PostgreSql(Box<PrivateServer>, JoinHandle<()>),
     Broker(Box<PrivateBroker>),
     Kafka(Box<tokio::process::Child>),
     Moto(Box<tokio::process::Child>),
@@ -53,12 +43,12 @@ enum Process {
 pub(crate) struct Services(Vec<Service>);
 
 /// Starts the services that are not configured in the environment, and prints one status line for
-/// each. Brokers are started only if `with_brokers` is set.
+/// each: so many `servers` of PostgreSQL, and the brokers only if `with_brokers` is set.
 ///
 /// # Errors
 ///
 /// If PostgreSQL is missing, or an installed service fails to start.
-pub(crate) async fn start(with_brokers: bool) -> anyhow::Result<Services> {
+pub(crate) async fn start(servers: usize, with_brokers: bool) -> anyhow::Result<Services> {
     let brokers = async {
         if !with_brokers {
             return Ok(Vec::new());
@@ -74,7 +64,7 @@ pub(crate) async fn start(with_brokers: bool) -> anyhow::Result<Services> {
         Ok(vec![kafka, nats, redis, mqtt, rabbitmq, moto])
     };
 
-    let (postgresql, brokers) = tokio::try_join!(postgresql(), brokers)?;
+    let (postgresql, brokers) = tokio::try_join!(postgresql::start(servers), brokers)?;
     let services = Services(std::iter::once(postgresql).chain(brokers).collect());
 
     for service in &services.0 {
@@ -86,55 +76,6 @@ pub(crate) async fn start(with_brokers: bool) -> anyhow::Result<Services> {
     }
 
     Ok(services)
-}
-
-async fn postgresql() -> anyhow::Result<Service> {
-    let service = |state| Service { name: "PostgreSQL", state };
-    if is_set(DATABASE_VARIABLE) {
-        return Ok(service(State::Configured {
-            location: format!("the server in {DATABASE_VARIABLE}"),
-        }));
-    }
-
-    let server = match PrivateServer::start(server_options()).await {
-        Ok(server) => server,
-        Err(StartError::Find(error)) => {
-            return Ok(service(State::Missing { how: error.to_string() }));
-        }
-        Err(error) => return Err(error.into()),
-    };
-    quicken_logins(&server.url()).await?;
-
-    let cleanup = tokio::spawn(databases::tidy_up(server.url()));
-    Ok(service(State::Started {
-        version: server.version().to_string(),
-        variables: vec![(DATABASE_VARIABLE, server.url())],
-        process: Process::PostgreSql(Box::new(server), cleanup),
-    }))
-}
-
-/// Stores the owner's random password again, in the form that is quickest to check.
-async fn quicken_logins(url: &str) -> anyhow::Result<()> {
-    let config: tokio_postgres::Config = url.parse()?;
-    let (client, connection) = config.connect(tokio_postgres::NoTls).await?;
-    // The task ends when the client is dropped.
-    tokio::spawn(connection);
-
-    let password = config.get_password().context("the private server has no password")?;
-    postrider_testkit::set_quick_password(&client, "current_user", password).await;
-    Ok(())
-}
-
-/// Keeps the server's files in memory if there is room. Each test copies and deletes a thousand of
-/// them, which on a disk takes a tenth of the whole run.
-fn server_options() -> ServerOptions {
-    let free = nix::sys::statvfs::statvfs(MEMORY)
-        .map(|memory| u128::from(memory.blocks_available()) * u128::from(memory.fragment_size()));
-    if free.is_ok_and(|bytes| bytes >= SERVER_BYTES) {
-        ServerOptions::fast_and_unsafe().temporary_in(MEMORY)
-    } else {
-        ServerOptions::fast_and_unsafe()
-    }
 }
 
 /// Starts a private broker, unless `variable` names one.
@@ -172,6 +113,15 @@ impl Services {
         variables.map(|(name, value)| (*name, value.as_str()))
     }
 
+    /// Returns the process id and the URL of each PostgreSQL server that this run started.
+    pub(crate) fn servers(&self) -> impl Iterator<Item = (u32, String)> {
+        let servers = self.0.iter().flat_map(|service| match &service.state {
+            State::Started { process: Process::PostgreSql(servers), .. } => servers.as_slice(),
+            _ => &[],
+        });
+        servers.filter_map(|server| Some((server.pid()?, server.url())))
+    }
+
     /// Stops the services that this run started.
     ///
     /// # Errors
@@ -180,9 +130,10 @@ impl Services {
     pub(crate) async fn stop(self) -> anyhow::Result<()> {
         for service in self.0 {
             match service.state {
-                State::Started { process: Process::PostgreSql(server, cleanup), .. } => {
-                    cleanup.abort();
-                    server.stop().await?;
+                State::Started { process: Process::PostgreSql(servers), .. } => {
+                    for server in servers {
+                        server.stop().await?;
+                    }
                 }
                 State::Started { process: Process::Broker(broker), .. } => broker.stop().await?,
                 State::Started { process: Process::Kafka(mut child), .. } => {

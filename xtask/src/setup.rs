@@ -126,7 +126,8 @@ impl Purpose<'_> {
             (Self::Comparison(needs), _) => {
                 needs.iter().any(|name| FOR_COMPARISON.contains(&(name.as_str(), need.name)))
             }
-            (_, Scope::Packaging | Scope::LongTier) | (Self::FullTier(_), Scope::Checks) => false,
+            (_, Scope::Packaging | Scope::LongTier | Scope::OnDemand)
+            | (Self::FullTier(_), Scope::Checks) => false,
             (Self::Ci, _) | (Self::FullTier(_), Scope::FullTier) => true,
             (Self::FullTier(named), Scope::Packages(packages)) => may_select(named, packages),
         }
@@ -183,8 +184,10 @@ pub(crate) async fn postgresql() -> anyhow::Result<()> {
 ///
 /// If an installation fails or requires root.
 pub(crate) async fn everything() -> anyhow::Result<()> {
-    run(Purpose::Ci, false).await?;
-    run(Purpose::LongTier, false).await
+    for purpose in [Purpose::Ci, Purpose::LongTier, Purpose::Site, Purpose::OtherSystems] {
+        run(purpose, false).await?;
+    }
+    Ok(())
 }
 
 /// Installs the tools missing for `purpose`. With `anyway`, installs the other tools even if the

@@ -3,50 +3,37 @@
 //! Nothing is linked, so this needs neither system's C compiler. It leaves out the Kafka sink,
 //! whose build does.
 
-use crate::process::{self, command, output, run as run_command};
+use crate::process::{self, announce, command, output, run as run_command};
 use crate::setup::{self, OTHER_TARGETS, Purpose};
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 
-/// What is linted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Extent {
-    /// The crates that have most of the code for other systems, and few dependencies.
-    SystemCrates,
-    /// The program and the test kit, with all that they use.
-    Program,
-}
+/// The program and the test kit, with all that they use.
+const PROGRAM: &[&str] =
+    &["--package=postrider-server", "--package=postrider-testkit", "--features=pubsub,sns,sqs"];
 
-impl Extent {
-    fn selection(self) -> &'static [&'static str] {
-        match self {
-            Self::SystemCrates => &["--package=postrider-system", "--package=postrider-embedded"],
-            Self::Program => &[
-                "--package=postrider-server",
-                "--package=postrider-testkit",
-                "--features=pubsub,sns,sqs",
-            ],
-        }
-    }
-}
+/// The crates that have most of the code for other systems, and few dependencies.
+const SYSTEM_CRATES: &[&str] = &["--package=postrider-system", "--package=postrider-embedded"];
 
 /// Runs Clippy for each system.
 ///
 /// # Errors
 ///
 /// If the standard libraries cannot be installed, or on a warning.
-pub(crate) async fn lint(extent: Extent) -> anyhow::Result<()> {
+pub(crate) async fn lint() -> anyhow::Result<()> {
     setup::run(Purpose::OtherSystems, false).await?;
     let toolchain = setup::cross_toolchain().context("no toolchain has the other targets")?;
 
     // The toolchain from conda-forge is older than the crates require, and can build only a few.
-    ensure!(
-        extent == Extent::SystemCrates || !setup::is_second_toolchain(&toolchain),
-        "linting the whole program needs `rustup target add {}`",
-        OTHER_TARGETS.join(" ")
-    );
+    let mut selection = PROGRAM;
+    if setup::is_second_toolchain(&toolchain) {
+        let command = format!("rustup target add {}", OTHER_TARGETS.join(" "));
+        announce(&format!("without `{command}`, most of the program is NOT checked"));
+        selection = SYSTEM_CRATES;
+    }
+
     let options = ["clippy", "--locked", "--ignore-rust-version"];
     let mut clippy = command(toolchain.join("cargo"), &options);
-    clippy.args(extent.selection()).arg("--target-dir=target/systems");
+    clippy.args(selection).arg("--target-dir=target/systems");
 
     // Cargo runs no build script for a native library that has settings.
     let ring = library_of_ring().await?;

@@ -49,12 +49,6 @@ impl File {
         self.path.ends_with(".rs")
     }
 
-    /// Whether the file is a program that was written against a release, and so never changes.
-    fn is_released(&self) -> bool {
-        let below = self.path.strip_prefix("released/").unwrap_or_default();
-        below.starts_with(|first: char| first.is_ascii_digit())
-    }
-
     /// Returns the lines with their 1-based numbers.
     fn lines(&self) -> impl Iterator<Item = (usize, &str)> {
         (1..).zip(self.text.lines())

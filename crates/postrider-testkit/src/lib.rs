@@ -4,7 +4,7 @@
 //! - [`TestDatabase`]: a fresh database for one test, so that all tests can run at the same time.
 //! - [`TestServer`]: the server that tests use. That is the one in `POSTRIDER_TEST_DATABASE_URL`,
 //!   or else a private one that starts automatically.
-//! - [`wait_until`]: polls for a condition, and reports the last state on timeout.
+//! - [`wait_until`]: polls for a condition, and reports the last state when progress stops.
 //! - [`Pooler`]: a PgBouncer in transaction mode between a program and the database.
 //! - [`Proxy`]: injects network faults between a program and the database.
 //!
@@ -38,7 +38,6 @@
 
 mod connection;
 mod database;
-mod node_package;
 mod pooler;
 mod port;
 mod proxy;
@@ -51,8 +50,6 @@ mod url;
 mod wait;
 
 pub use database::TestDatabase;
-#[doc(hidden)]
-pub use node_package::install_node_package;
 pub use pooler::Pooler;
 #[doc(hidden)]
 pub use port::free_port;
@@ -61,5 +58,5 @@ pub use proxy::Proxy;
 pub use savings::{key_of_this_build, set_quick_password};
 pub use server::TestServer;
 #[doc(hidden)]
-pub use tier::by_tier;
+pub use tier::{by_tier, seeds_by_tier};
 pub use wait::wait_until;

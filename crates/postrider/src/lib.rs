@@ -103,43 +103,42 @@ pub use periodic::Periodic;
 #[cfg(feature = "engine")]
 pub use topics::{pipe, report};
 
-// Released programs find these items here. The documentation shows them only in their modules,
-// except to the check of the releases, which sets `all_paths`.
-#[cfg_attr(not(all_paths), doc(hidden))]
+// Released programs find these items here. The documentation shows them only in their modules.
+#[doc(hidden)]
 pub use catch_up::CatchUp;
-#[cfg_attr(not(all_paths), doc(hidden))]
+#[doc(hidden)]
 pub use error::Blame;
-#[cfg_attr(not(all_paths), doc(hidden))]
+#[doc(hidden)]
 pub use inbox::{Connection, Consumed, Inbox, Received};
-#[cfg_attr(not(all_paths), doc(hidden))]
+#[doc(hidden)]
 pub use postrider_core::{
     BATCH_MAX, Check, EndReason, Exposure, Glob, Globs, HandlerError, Headers, IntoOutcome,
     Invalid, JobState, LANE_RUNNING_MAX, NewJob, Origin, Outcome, Payload, Policy,
     REPLAY_ID_HEADER, Setting, SettingKind, Settings, Settled, SinkKind, SinkName, SinkType,
     Source, Suspended, TOMBSTONE_HEADER, TraceContext, TypeName, TypeSchema,
 };
-#[cfg_attr(not(all_paths), doc(hidden))]
+#[doc(hidden)]
 pub use record::{
     Cancellation, Enqueued, GroupState, GroupStatus, JobLease, JobRef, JobRequest, JobStatus,
     NewSchedule, ScheduleInfo, ScheduleSet, TransactionError,
 };
-#[cfg_attr(not(all_paths), doc(hidden))]
+#[doc(hidden)]
 pub use schema::DEFAULT_SCHEMA;
 
 #[cfg(feature = "engine")]
-#[cfg_attr(not(all_paths), doc(hidden))]
+#[doc(hidden)]
 pub use connect::{DatabaseLogin, Fleet, FleetDatabase, FleetList, PasswordSource};
 #[cfg(feature = "engine")]
-#[cfg_attr(not(all_paths), doc(hidden))]
+#[doc(hidden)]
 pub use engine::{
     ATTEMPT_BUCKETS_MS, Children, Counts, FailedAttempt, FollowerPipe, Health, JobLogWriter,
     Observer, Part, Pipe, Race, RunReport, Steps, Trouble, Winner,
 };
 #[cfg(feature = "engine")]
-#[cfg_attr(not(all_paths), doc(hidden))]
+#[doc(hidden)]
 pub use master_keys::MasterKeys;
 #[cfg(feature = "engine")]
-#[cfg_attr(not(all_paths), doc(hidden))]
+#[doc(hidden)]
 pub use model::{
     awaited::{Awaited, JobEnd},
     job_log::{LogEntry, LogLevel, LogPage},

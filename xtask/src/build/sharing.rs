@@ -3,7 +3,7 @@
 //! Cargo compiles a crate again for each set of features, together with all that depends on it.
 //! Which features it enables depends on the packages that a command selects.
 
-use super::{Build, RELEASED};
+use super::Build;
 use crate::process::{announce, cargo, output};
 use anyhow::ensure;
 use std::collections::BTreeSet;
@@ -17,16 +17,13 @@ pub(crate) async fn check() -> anyhow::Result<()> {
     announce("shared builds");
 
     let basic = crates(Build::Basic.packages()).await?;
-    let full = crates(&["--workspace", "--all-features"]).await?;
+    let full = crates(Build::Full.packages()).await?;
 
     let xtask = crates(&["--package", "xtask", "--edges", "normal,build"]).await?;
 
     let advice = "give it the same features in xtask/Cargo.toml";
     is_shared(&xtask, &basic, advice)?;
-    is_shared(&xtask, &full, advice)?;
-
-    let without_releases = crates(Build::Full.packages()).await?;
-    is_shared(&without_releases, &full, &format!("{RELEASED} must add no feature to it"))
+    is_shared(&xtask, &full, advice)
 }
 
 /// Lists the crates from a registry that `options` select, as `NAME VERSION FEATURES`.

@@ -9,8 +9,6 @@ pub(crate) const KAFKA: &str = "crates/postrider-sinks/tests/kafka";
 pub(super) const KAFKA_OLDEST: &str = "crates/postrider-sinks/tests/kafka-oldest";
 /// The project with Debezium's jars.
 pub(super) const DEBEZIUM: &str = "crates/postrider-sinks/tests/debezium";
-/// The project with the tools that test the Java packages against a release.
-pub(super) const JAVA_TOOLS: &str = "released/java-tools";
 
 /// Has a directory of jars for each project.
 const JARS: &str = "target/ci-tools/jars";

@@ -5,7 +5,7 @@
 
 use super::brokers;
 use super::detect::{debian_has, program, runs};
-use super::jars::{DEBEZIUM, JAVA_TOOLS, KAFKA, KAFKA_OLDEST, has_jars};
+use super::jars::{DEBEZIUM, KAFKA, KAFKA_OLDEST, has_jars};
 use super::paths::{PYTHON, TOOLS};
 use super::projects::{self, NODE_CLIENT, NODE_GUIDES, PYTHON_CLIENT, PYTHON_GUIDES};
 use super::targets::cross_toolchain;
@@ -34,6 +34,8 @@ pub(super) enum Scope {
     LongTier,
     /// The checks other than tests.
     Checks,
+    /// Only the task that asks for it by name.
+    OnDemand,
     /// Only `cargo xtask package`.
     Packaging,
 }
@@ -59,14 +61,13 @@ pub(super) enum Source {
     OtherBrokers,
 }
 
-use Scope::{Checks, FullTier, LongTier, Packages, Packaging};
+use Scope::{Checks, FullTier, LongTier, OnDemand, Packages, Packaging};
 use Source::{Maven, Npm, NpmProject, OtherBrokers, OtherTargets, PyPi, Rustup, System};
 
 const LIBRARY: &str = "postrider";
 const SERVER: &str = "postrider-server";
 const SINKS: &str = "postrider-sinks";
 const CLI: &str = "postrider-cli";
-const RELEASED: &str = "postrider-released";
 
 /// Succeeds from Python 3.15, which the client package needs, if it can make an environment.
 const PYTHON_IS_SUPPORTED: &str = "import ensurepip, sys, venv; exit(sys.version_info < (3, 15))";
@@ -148,35 +149,35 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "Node.js with npm",
         purpose: "the example in JavaScript, and packages from npm; needs version 26",
-        scope: Packages(&[LIBRARY, RELEASED, SERVER]),
+        scope: Packages(&[LIBRARY, SERVER]),
         is_installed: || runs("node", &["-e", NODE_IS_SUPPORTED]) && program("npm"),
         source: System { apt: "npm", brew: "node" },
     },
     Requirement {
         name: "make",
         purpose: "builds the Kafka client",
-        scope: Packages(&[CLI, RELEASED, SERVER, SINKS]),
+        scope: Packages(&[CLI, SERVER, SINKS]),
         is_installed: || program("make"),
         source: System { apt: "make", brew: "make" },
     },
     Requirement {
         name: "C++",
         purpose: "builds the Kafka client",
-        scope: Packages(&[CLI, RELEASED, SERVER, SINKS]),
+        scope: Packages(&[CLI, SERVER, SINKS]),
         is_installed: || program("c++"),
         source: System { apt: "g++", brew: "gcc" },
     },
     Requirement {
         name: "pkg-config",
         purpose: "finds the libraries for the Kafka client",
-        scope: Packages(&[CLI, RELEASED, SERVER, SINKS]),
+        scope: Packages(&[CLI, SERVER, SINKS]),
         is_installed: || program("pkg-config"),
         source: System { apt: "pkg-config", brew: "pkgconf" },
     },
     Requirement {
         name: "OpenSSL headers",
         purpose: "needed to build the Kafka client",
-        scope: Packages(&[CLI, RELEASED, SERVER, SINKS]),
+        scope: Packages(&[CLI, SERVER, SINKS]),
         is_installed: || runs("pkg-config", &["--exists", "openssl"]),
         source: System { apt: "libssl-dev", brew: "openssl" },
     },
@@ -211,14 +212,14 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "JDK",
         purpose: "runs Kafka, and builds the Java library; needs version 25",
-        scope: Packages(&[RELEASED, SERVER, SINKS]),
+        scope: Packages(&[SERVER, SINKS]),
         is_installed: || runs("javac", &["--release", "25", "--version"]),
         source: System { apt: "default-jdk-headless", brew: "openjdk" },
     },
     Requirement {
         name: "Maven",
         purpose: "fetches jars, and builds the Java library; needs version 3.10",
-        scope: Packages(&[RELEASED, SERVER, SINKS]),
+        scope: Packages(&[SERVER, SINKS]),
         is_installed: || program("mvn"),
         source: System { apt: "maven", brew: "maven" },
     },
@@ -228,13 +229,6 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         scope: Packages(&[SERVER, SINKS]),
         is_installed: || has_jars(KAFKA),
         source: Maven(KAFKA),
-    },
-    Requirement {
-        name: "japicmp and JUnit's launcher",
-        purpose: "test the Java packages against a release",
-        scope: Packages(&[RELEASED]),
-        is_installed: || has_jars(JAVA_TOOLS),
-        source: Maven(JAVA_TOOLS),
     },
     Requirement {
         name: "Debezium",
@@ -393,16 +387,9 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         source: PyPi { package: "pynacl==1.6.2", programs: &[] },
     },
     Requirement {
-        name: "xz",
-        purpose: "unpacks the programs of old releases",
-        scope: Packages(&[RELEASED]),
-        is_installed: || program("xz"),
-        source: System { apt: "xz-utils", brew: "xz" },
-    },
-    Requirement {
         name: "Git",
-        purpose: "lists the files for the tidy checks, and holds the source of old releases",
-        scope: Packages(&[RELEASED]),
+        purpose: "lists the files for the tidy checks, and the tests of the long tier",
+        scope: FullTier,
         is_installed: || program("git"),
         source: System { apt: "git", brew: "git" },
     },
@@ -423,7 +410,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "Rust for Windows and macOS",
         purpose: "lints the code for those systems",
-        scope: Checks,
+        scope: OnDemand,
         is_installed: || cross_toolchain().is_some(),
         source: OtherTargets,
     },
@@ -451,7 +438,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "Zensical",
         purpose: "builds the manual's site",
-        scope: Checks,
+        scope: OnDemand,
         is_installed: || Path::new(TOOLS).join("bin/zensical").is_file(),
         source: PyPi { package: "zensical==0.1.9", programs: &[] },
     },
@@ -472,7 +459,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "Python client tools",
         purpose: "build the wheel, and test it with each driver",
-        scope: Packages(&[LIBRARY, RELEASED, SERVER]),
+        scope: Packages(&[LIBRARY, SERVER]),
         is_installed: || projects::has_python_dependencies(PYTHON_CLIENT),
         source: PyPi { package: PYTHON_CLIENT, programs: &[] },
     },
@@ -486,7 +473,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "Node client tools",
         purpose: "build and lint the npm package, and test it with each driver",
-        scope: Packages(&[LIBRARY, RELEASED, SERVER]),
+        scope: Packages(&[LIBRARY, SERVER]),
         is_installed: || projects::has_node_dependencies(NODE_CLIENT),
         source: NpmProject(NODE_CLIENT),
     },

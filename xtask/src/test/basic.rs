@@ -11,10 +11,6 @@ use crate::setup::{self, Purpose};
 use anyhow::{bail, ensure};
 use tokio::process::Command;
 
-/// How many tests run at once. Most wait rather than compute, and more would need more connections
-/// than the server has.
-const THREADS: &str = "8";
-
 /// Sets up PostgreSQL, and builds the selected tests.
 pub(super) async fn prepare(selection: &Selection) -> anyhow::Result<()> {
     if let Some(name) = selection.named_outside_basic() {
@@ -41,7 +37,9 @@ pub(super) async fn test(
 ) -> anyhow::Result<()> {
     let mut tests = cargo_test(selection, &[]);
     tests.envs(services.environment());
-    tests.env("RUST_TEST_THREADS", std::env::var("RUST_TEST_THREADS").unwrap_or(THREADS.into()));
+    if std::env::var_os("RUST_TEST_THREADS").is_none() {
+        tests.env("RUST_TEST_THREADS", super::tests_at_once().to_string());
+    }
     if !selection.is_default() {
         return report.run(tests).await;
     }

@@ -1,12 +1,13 @@
 //! The flags of `cargo xtask test` itself, which precede the arguments for cargo.
 
-use super::parts::Part;
+use super::parts::{self, Part};
 use anyhow::ensure;
 
 const FULL: &str = "--full";
 const LONG: &str = "--long";
 const PART: &str = "--part";
 const WITHOUT_BASIC: &str = "--without-basic";
+const WITHOUT_FULL: &str = "--without-full";
 pub(super) const ANYWAY: &str = "--anyway";
 
 /// Which tests run. Each tier includes the one before it.
@@ -28,6 +29,8 @@ pub(super) struct Flags {
     pub(super) parts: Vec<Part>,
     /// Leaves out the tests of the basic tier, for a caller that runs them separately.
     pub(super) is_without_basic: bool,
+    /// Leaves out the tests that the full tier runs at the same size.
+    pub(super) is_without_full: bool,
     /// Continues when a tool cannot be installed. Tests that need the tool fail.
     pub(super) is_anyway: bool,
 }
@@ -37,7 +40,8 @@ impl Flags {
     pub(super) fn parse(arguments: &[String]) -> anyhow::Result<(Self, &[String])> {
         let is_flag = |argument: &&String| {
             let name = argument.split('=').next();
-            name == Some(PART) || [FULL, LONG, WITHOUT_BASIC, ANYWAY].contains(&argument.as_str())
+            name == Some(PART)
+                || [FULL, LONG, WITHOUT_BASIC, WITHOUT_FULL, ANYWAY].contains(&argument.as_str())
         };
         let (given, rest) = arguments.split_at(arguments.iter().take_while(is_flag).count());
         if let Some(late) = rest.iter().find(is_flag) {
@@ -59,6 +63,7 @@ impl Flags {
             tier,
             parts: parts.collect::<anyhow::Result<_>>()?,
             is_without_basic: has(WITHOUT_BASIC),
+            is_without_full: has(WITHOUT_FULL),
             is_anyway: has(ANYWAY),
         };
 
@@ -67,7 +72,16 @@ impl Flags {
             ensure!(!flags.is_without_basic, "{WITHOUT_BASIC} leaves no test to run; {advice}");
             ensure!(flags.parts.is_empty(), "the basic tests have no parts; {advice}");
         }
+        ensure!(
+            tier == Tier::Long || !flags.is_without_full,
+            "{WITHOUT_FULL} leaves no test to run; add {LONG}"
+        );
         Ok((flags, rest))
+    }
+
+    /// Returns whether the run includes the doc tests.
+    pub(super) fn has_doc_tests(&self) -> bool {
+        !self.is_without_full && parts::have_doc_tests(&self.parts)
     }
 }
 
@@ -98,6 +112,7 @@ mod tests {
         let refusal = |arguments| parsed(arguments).unwrap_err().to_string();
         assert_eq!(refusal("-- retry --long"), "put --long right after `test`");
         assert!(refusal("--without-basic").ends_with("add --full or --long"));
+        assert!(refusal("--full --without-full").ends_with("add --long"));
         assert!(refusal("--part=engine").ends_with("add --full or --long"));
         assert!(refusal("--long --part engine").contains("--part=engine"));
     }

@@ -6,10 +6,9 @@ use super::basic_list::BasicList;
 use super::flags::{ANYWAY, Flags, Tier};
 use super::report::Report;
 use super::selection::Selection;
-use super::{long_marks, parts};
-use crate::build::{self, Build, RELEASED};
+use super::{long_marks, parts, tests_at_once, timed};
+use crate::build;
 use crate::process::{announce, run as run_command};
-use crate::released;
 use crate::services::Services;
 use crate::setup::{self, Purpose};
 use anyhow::ensure;
@@ -30,14 +29,6 @@ pub(super) async fn prepare(selection: &Selection, flags: &Flags) -> anyhow::Res
         }
     }
 
-    if setup::may_select(&packages, &[RELEASED]) {
-        released::prepare().await?;
-        // Those tests run the program, but do not build it.
-        if !packages.is_empty() {
-            Build::Full.program().await?;
-        }
-    }
-
     if selection.is_doc_only() {
         return Ok(());
     }
@@ -49,10 +40,12 @@ pub(super) async fn prepare(selection: &Selection, flags: &Flags) -> anyhow::Res
     run_command(nextest(&["run", "--no-run"], selection)).await
 }
 
-/// Runs the selected tests but the doc tests, and adds their results to `report`.
+/// Runs the selected tests but the doc tests, each through the `runner`, and adds their results to
+/// `report`.
 pub(super) async fn test(
     selection: &Selection,
     flags: &Flags,
+    runner: &str,
     services: &Services,
     report: &mut Report,
 ) -> anyhow::Result<()> {
@@ -65,18 +58,19 @@ pub(super) async fn test(
         filter = format!("({filter}) - ({})", BasicList::read()?.filter());
     }
     if flags.tier == Tier::Full {
-        filter = format!("({filter}) - {}", long_marks::filter().await?);
+        filter = format!("({filter}) - {}", long_marks::marked().await?);
+    } else if flags.is_without_full {
+        let long = [long_marks::marked().await?, long_marks::with_two_sizes().await?];
+        filter = format!("({filter}) & ({})", long.join(" | "));
     }
 
-    let mut options = vec!["run", "--run-ignored=all", "--no-tests=pass", "--filterset", &filter];
-    if flags.tier == Tier::Long {
-        options.push("--profile=long");
-    }
+    let threads = format!("--test-threads={}", tests_at_once());
+    let mut options = vec!["run", "--run-ignored=all", "--no-tests=pass", runner, &threads];
+    options.extend(["--filterset", &filter]);
 
     let mut tests = nextest(&options, selection);
     tests.envs(services.environment());
-    // Without this variable, a test whose release is not prepared passes with a notice.
-    tests.env("POSTRIDER_TEST_ALL", "yes");
+    timed::configure(&mut tests, services.servers())?;
     if flags.tier == Tier::Long {
         tests.env("POSTRIDER_TEST_LONG", "yes");
     }

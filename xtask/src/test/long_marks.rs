@@ -1,24 +1,45 @@
-//! Finds the tests that only the long tier runs.
+//! Finds the tests that only the long tier runs, and those that it runs at a larger size.
 //!
-//! Such a test is marked `#[ignore = "long tier: REASON"]`. Filters of cargo-nextest cannot ask for
-//! the reason, so this module reads it from the source.
+//! The former are marked `#[ignore = "long tier: REASON"]`, and the latter call `by_tier`. Filters
+//! of cargo-nextest can ask for neither, so this module reads the source.
 
 use crate::process::{command, output};
 use anyhow::Context as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const MARK: &str = "#[ignore = \"long tier: ";
 
-/// Returns the filter of cargo-nextest that selects the marked tests.
-pub(super) async fn filter() -> anyhow::Result<String> {
-    let search = ["grep", "--untracked", "--files-with-matches", "--fixed-strings", MARK];
-    let paths = output(command("git", &search).args(["--", "crates", "released"])).await?;
+/// The tests whose size another module chooses: those of the dumps, and the clouds' faults.
+const SIZED_ELSEWHERE: &str = "binary(=releases) | test(/::every_event_arrives_through_faults$/)";
 
+/// Returns the filter of cargo-nextest that selects the marked tests.
+pub(super) async fn marked() -> anyhow::Result<String> {
     let mut patterns = Vec::new();
-    for path in paths.lines().filter(|path| path.ends_with(".rs")) {
-        patterns.extend(patterns_of(Path::new(path), &std::fs::read_to_string(path)?)?);
+    for path in files_with(MARK).await? {
+        patterns.extend(patterns_of(&path, &std::fs::read_to_string(&path)?)?);
     }
     Ok(format!("test(/(^|::)({})$/)", patterns.join("|")))
+}
+
+/// Returns the filter that selects every module in which something has two sizes.
+pub(super) async fn with_two_sizes() -> anyhow::Result<String> {
+    let files = files_with("by_tier(").await?;
+    let modules = files.iter().filter_map(|path| module_of(path));
+    Ok(format!("{SIZED_ELSEWHERE} | test(/^({})::/)", Vec::from_iter(modules).join("|")))
+}
+
+async fn files_with(text: &str) -> anyhow::Result<Vec<PathBuf>> {
+    let search = ["grep", "--untracked", "--files-with-matches", "--fixed-strings", text];
+    let paths =
+        output(command("git", &search).args(["--", "crates/*.rs", "released/*.rs"])).await?;
+    Ok(paths.lines().map(PathBuf::from).collect())
+}
+
+/// Returns the module that a file of integration tests is.
+fn module_of(path: &Path) -> Option<String> {
+    let (_, below) = path.to_str()?.strip_suffix(".rs")?.split_once("/tests/")?;
+    let (_program, module) = below.split_once('/')?;
+    Some(module.replace('/', "::"))
 }
 
 /// Returns a regular expression for the end of each marked test's name, from the file's module on.
@@ -47,6 +68,13 @@ mod tests {
         );
         let patterns = patterns_of(Path::new("it/steps/killed.rs"), &source).unwrap();
         assert_eq!(patterns, [r"killed::(\w+::)*slow"]);
+    }
+
+    #[test]
+    fn only_a_file_of_integration_tests_has_a_module() {
+        let module = |path| module_of(Path::new(path));
+        assert_eq!(module("crates/a/tests/it/steps/stored.rs").unwrap(), "steps::stored");
+        assert_eq!(module("crates/a/src/tier.rs"), None);
     }
 
     #[test]

@@ -9,7 +9,6 @@ use anyhow::Context as _;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Part {
     Torture,
-    Releases,
     Brokers,
     Clients,
     Panel,
@@ -18,13 +17,12 @@ pub(super) enum Part {
 }
 
 /// The parts with their names, and the tests that each claims, as a filter of cargo-nextest.
-const PARTS: [(Part, &str, &str); 7] = [
+const PARTS: [(Part, &str, &str); 6] = [
     (
         Part::Torture,
         "torture",
         "package(postrider-torture) | test(/^((torture|torture_long|citus)::|fleet::torture)/)",
     ),
-    (Part::Releases, "releases", "package(postrider-released) - test(/^client_tests::/)"),
     (
         Part::Brokers,
         "brokers",
@@ -34,8 +32,7 @@ const PARTS: [(Part, &str, &str); 7] = [
         Part::Clients,
         "clients",
         "test(/^manual::(clients|conformance|java_library|languages|readme|tutorial)::/) \
-         | test(/^conformance::.*::(python|python_async|node)$/) \
-         | test(/^(consumers|client_tests)::/)",
+         | test(/^consumers::/)",
     ),
     (
         Part::Panel,
@@ -92,9 +89,9 @@ mod tests {
 
     #[test]
     fn a_part_has_what_it_claims_and_no_earlier_part_does() {
-        let [torture, releases, brokers, ..] = PARTS.map(|(_, _, claimed)| claimed);
-        let end = format!(" - ({brokers})) | ({releases})) - ({torture})");
-        assert!(filter(&[Part::Releases]).ends_with(&end));
+        let [torture, brokers, clients, ..] = PARTS.map(|(_, _, claimed)| claimed);
+        let end = format!(" - ({clients})) | ({brokers})) - ({torture})");
+        assert!(filter(&[Part::Brokers]).ends_with(&end));
     }
 
     #[test]

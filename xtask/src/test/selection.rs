@@ -4,7 +4,7 @@
 //! the arguments select other targets.
 
 use super::basic_list;
-use crate::build::{Build, RELEASED};
+use crate::build::Build;
 use crate::setup::{is_glob, may_select};
 use crate::workspace::TestTarget;
 
@@ -27,7 +27,7 @@ const WITH_BROKERS: [&str; 2] = ["postrider-server", "postrider-sinks"];
 /// The packages whose features include Kafka, which needs more than Rust to build.
 const WITH_KAFKA: [&str; 3] = ["postrider-cli", "postrider-server", "postrider-sinks"];
 
-/// The test programs that the basic tier leaves out: they need brokers, or old programs.
+/// The test programs that the basic tier leaves out: they need brokers, or `psql`.
 const OUTSIDE_BASIC: [&str; 2] = ["releases", "sinks"];
 
 /// The parsed arguments.
@@ -126,10 +126,9 @@ impl Selection {
         may_select(&self.tested_packages(), &WITH_BROKERS)
     }
 
-    /// Returns a selected package or test program that the basic tier cannot run.
+    /// Returns a selected test program that the basic tier cannot run.
     pub(super) fn named_outside_basic(&self) -> Option<&String> {
-        let package = self.packages.iter().find(|name| *name == RELEASED);
-        package.or(self.programs.iter().find(|name| OUTSIDE_BASIC.contains(&name.as_str())))
+        self.programs.iter().find(|name| OUTSIDE_BASIC.contains(&name.as_str()))
     }
 
     /// Returns the arguments for `cargo test` in the basic tier.
@@ -235,9 +234,9 @@ mod tests {
     }
 
     #[test]
-    fn the_basic_tier_builds_neither_kafka_nor_old_programs() {
+    fn the_basic_tier_does_not_build_kafka() {
         let basic = |arguments| selected(arguments).for_basic(Build::Basic)[1..].join(" ");
-        assert_eq!(basic(&["x"]), "--workspace --exclude postrider-released --tests x --");
+        assert_eq!(basic(&["x"]), "--workspace --tests x --");
         assert_eq!(basic(&["-p", "postrider"]), "--all-features --tests -p postrider --");
         assert_eq!(basic(&["-p", "postrider-cli", "--lib"]), "-p postrider-cli --lib --");
     }
@@ -245,7 +244,7 @@ mod tests {
     #[test]
     fn the_listed_tests_need_only_two_test_programs() {
         let arguments = selected(&[]).for_basic(Build::Basic).join(" ");
-        assert!(arguments.ends_with("postrider-released --test library --test program --"));
+        assert!(arguments.ends_with("--workspace --test library --test program --"));
     }
 
     #[test]

@@ -32,7 +32,7 @@ pub(super) fn check(files: &[File]) -> Vec<Problem> {
 /// Returns the folder `src` of the crate that starts at `file`, if one does.
 fn source_folder(file: &File) -> Option<&str> {
     let folder = CRATE_ROOTS.iter().find_map(|root| file.path.strip_suffix(root))?;
-    (folder.ends_with("/src/") && !file.is_released()).then_some(folder)
+    folder.ends_with("/src/").then_some(folder)
 }
 
 /// Returns the module that `file` defines, if the file lies in the source folder `folder`.

@@ -39,7 +39,7 @@ pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
         if line.contains(concat!("#[ign", "ore")) && !names_a_tier {
             problems.push(file.problem(number, IGNORED));
         }
-        if assigns_a_tuple(line) && !file.is_released() {
+        if assigns_a_tuple(line) {
             problems.push(file.problem(number, TUPLE));
         }
     }

@@ -8,7 +8,7 @@
 //! and in order unless the advice has given it up, and no job runs that was meant not to.
 //!
 //! Each trouble is tried in generated company, and in the long tier also alone in all its ways. To
-//! repeat a generated database, set `POSTRIDER_ADVICE_SEED` to the seed that its failure prints.
+//! repeat a generated database, set `POSTRIDER_TEST_SEED` to the seed that its failure prints.
 
 mod buttons;
 mod completeness;
@@ -26,7 +26,7 @@ mod upkeep;
 mod webhooks;
 
 use futures_util::future::LocalBoxFuture;
-use postrider_testkit::by_tier;
+use postrider_testkit::seeds_by_tier;
 
 use self::report::Report;
 use self::site::Site;
@@ -228,18 +228,10 @@ async fn each_advice_about_webhooks_ends_its_report_in_every_way() {
     Box::pin(follow_in_every_way(webhooks::TROUBLES)).await;
 }
 
-/// Returns the seeds of the generated databases.
-fn seeds() -> std::ops::Range<u64> {
-    match std::env::var("POSTRIDER_ADVICE_SEED") {
-        Ok(seed) => seed.parse().unwrap()..seed.parse::<u64>().unwrap() + 1,
-        Err(_) => 0..by_tier(2, 24),
-    }
-}
-
 #[tokio::test]
 #[ignore = "full tier: takes seconds"]
 async fn a_database_with_many_troubles_recovers_by_its_advice_in_any_order() {
-    for seed in seeds() {
+    for seed in seeds_by_tier(1) {
         let mut random = fastrand::Rng::with_seed(seed);
         let mut troubles = all_troubles();
         random.shuffle(&mut troubles);

@@ -183,7 +183,7 @@ async fn server_certificates_are_judged_as_psql_judges_them() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs OpenSSL"]
+#[ignore = "long tier: takes long"]
 async fn client_certificates_default_files_and_optional_tls_work_as_in_psql() {
     let mut fixture = Fixture::with_certificates().await;
     fixture.serve("v1", "ssl_max_protocol_version='TLSv1.2'").await;
@@ -225,7 +225,7 @@ async fn client_certificates_default_files_and_optional_tls_work_as_in_psql() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs OpenSSL"]
+#[ignore = "long tier: takes long"]
 async fn a_default_client_certificate_for_another_server_is_omitted_and_tls_stays() {
     let mut fixture = Fixture::with_certificates().await;
     fixture.serve("v1", "").await;

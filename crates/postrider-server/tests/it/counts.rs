@@ -60,6 +60,7 @@ async fn assert_everywhere(served: &Served, shown: &str) {
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn panel_commands_api_and_metric_agree_on_the_waiting_jobs_despite_stale_statistics() {
     let served = Served::start().await;
     let declare = "jobs declare a --queue a --sink pull --timeout-ms 3600000";

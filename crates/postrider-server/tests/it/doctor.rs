@@ -506,6 +506,7 @@ async fn follow_advice(program: &Program, report: &Value, check: &str) {
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn a_bloated_index_is_a_warning_until_its_advice_is_followed_and_a_full_one_is_not() {
     let program = Program::migrated().await;
     // Nearly empty pages make a large index from few rows.

@@ -61,6 +61,7 @@ pub(crate) fn has_finding(report: &Value, check: &str) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn the_commands_that_enable_prints_send_exactly_what_was_missed() {
     let stage = Stage::new().await;
     stage.ok("record order.placed earlier").await;

@@ -124,6 +124,7 @@ async fn a_run_that_is_killed_or_interrupted_at_a_locked_database_is_resumed_by_
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn a_new_database_joins_once_it_has_the_plans_endpoints_and_watches() {
     let fleet = Fleet::new().await;
     let new = Program::empty().await;
@@ -148,6 +149,7 @@ async fn a_new_database_joins_once_it_has_the_plans_endpoints_and_watches() {
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn doctor_names_the_databases_whose_declarations_differ() {
     let fleet = Fleet::new().await;
     for one in [&fleet.acme, &fleet.bolt] {
@@ -181,6 +183,7 @@ async fn doctor_names_the_databases_whose_declarations_differ() {
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn roles_rewrap_and_erase_reach_every_database() {
     let mut fleet = Fleet::new().await;
     let role = format!("web_{}", fleet.main.db.name());

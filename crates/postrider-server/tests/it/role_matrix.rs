@@ -145,7 +145,7 @@ fn is_denied(ended: &Ended) -> bool {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes seconds"]
+#[ignore = "long tier: takes long"]
 async fn each_database_role_can_run_its_commands_and_no_others() {
     let program = seeded().await;
     let mut commands = commands().await;

@@ -47,7 +47,7 @@ async fn the_openapi_document_and_the_metrics_are_valid() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_asyncapi_export_is_valid_and_accepts_the_same_data_as_the_database() {
     let cases: Map<String, Value> =
         serde_json::from_str(include_str!("../validators/schemas.json")).unwrap();

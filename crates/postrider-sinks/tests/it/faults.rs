@@ -23,6 +23,8 @@ mod redis;
 pub(crate) mod single;
 mod version;
 
+use std::time::{Duration, Instant};
+
 use fastrand::Rng;
 use postrider::{EventType, OnFailure, Settings, SinkKind, Subscription};
 use postrider_harness::Direction;
@@ -89,6 +91,9 @@ struct Step {
     engines: usize,
 }
 
+/// For how long the long tier begins new rounds of faults. It always has two.
+const FURTHER_ROUNDS: Duration = Duration::from_secs(60);
+
 /// Sends events through every fault that the broker has, and judges what it has stored.
 pub(crate) async fn survives<B: Broker>(mut broker: B) {
     let seed = match std::env::var("POSTRIDER_TEST_SEED") {
@@ -102,9 +107,12 @@ pub(crate) async fn survives<B: Broker>(mut broker: B) {
     subscribe(&outbox, broker.sink()).await;
 
     let mut ledger = Ledger::new(random.fork(), B::BURST_MAX);
-    for step in schedule(&mut random, &broker.faults()) {
-        println!("{step:?}");
-        Box::pin(take_step(step, &mut broker, &outbox, &mut ledger)).await;
+    let end = Instant::now() + by_tier(Duration::ZERO, FURTHER_ROUNDS);
+    for round in (0..).take_while(|&round| round < by_tier(1, 2) || Instant::now() < end) {
+        for step in schedule(round, &mut random, &broker.faults()) {
+            println!("{step:?}");
+            Box::pin(take_step(step, &mut broker, &outbox, &mut ledger)).await;
+        }
     }
 
     // A subscriber may get a message after the publisher has its acknowledgement.
@@ -126,22 +134,19 @@ async fn subscribe(outbox: &Outbox, (sink, settings): (SinkKind, Settings)) {
     }
 }
 
-/// Returns rounds that each have every fault once.
-fn schedule(random: &mut Rng, of_broker: &[Fault]) -> Vec<Step> {
-    let mut steps = Vec::new();
-    for round in 0..by_tier(1, 3) {
-        let mut faults = [&NETWORK_FAULTS, of_broker].concat();
-        random.shuffle(&mut faults);
+/// Returns a round, which has every fault once.
+fn schedule(round: usize, random: &mut Rng, of_broker: &[Fault]) -> Vec<Step> {
+    let mut faults = [&NETWORK_FAULTS, of_broker].concat();
+    random.shuffle(&mut faults);
 
-        for fault in faults {
-            // A broker knows least about a new client, so every run refuses one's first requests.
-            let is_before_start = if round == 0 { fault == Fault::Refusals } else { random.bool() };
-            // Several engines keep a key in one partition only through a pause, as the manual says.
-            let engines = if fault == Fault::AddedPartitions { 1 } else { random.usize(1..=2) };
-            steps.push(Step { fault, is_before_start, engines });
-        }
-    }
-    steps
+    let step = |fault| {
+        // A broker knows least about a new client, so every run refuses one's first requests.
+        let is_before_start = if round == 0 { fault == Fault::Refusals } else { random.bool() };
+        // Several engines keep a key in one partition only through a pause, as the manual says.
+        let engines = if fault == Fault::AddedPartitions { 1 } else { random.usize(1..=2) };
+        Step { fault, is_before_start, engines }
+    };
+    faults.into_iter().map(step).collect()
 }
 
 /// Records events before, during and after a fault, and waits until no job is left.

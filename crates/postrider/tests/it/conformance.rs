@@ -4,7 +4,7 @@
 //! consumer's part: it is told of each run, and says how that run ends.
 
 mod consumers;
-mod languages;
+mod piped;
 mod stage;
 
 use std::time::Duration;
@@ -31,23 +31,14 @@ macro_rules! conformance {
             };
         }
     )+};
-    (@test $scenario:ident python) => { conformance!(@full $scenario python); };
-    (@test $scenario:ident python_async) => { conformance!(@full $scenario python_async); };
-    (@test $scenario:ident node) => { conformance!(@full $scenario node); };
-    (@full $scenario:ident $test:ident) => {
-        conformance!(@test $scenario $test #[ignore = "full tier: needs other languages"]);
-    };
-    (@test $scenario:ident $test:ident $(#[$tier:meta])?) => {
+    (@test $scenario:ident $test:ident) => {
         #[tokio::test(flavor = "multi_thread")]
-        $(#[$tier])?
         async fn $test() {
             let kind = conformance!(@consumer $test);
             super::$scenario(super::Setup { kind, is_batched: super::IS_BATCHED }).await;
         }
     };
-    (@consumer python) => { Consumer::Python };
-    (@consumer python_async) => { Consumer::PythonAsync };
-    (@consumer node) => { Consumer::Node };
+    (@consumer piped) => { Consumer::Piped };
     (@consumer handler) => { Consumer::Handler };
     (@consumer sink) => { Consumer::Sink };
     (@consumer sql) => { Consumer::Sql };
@@ -57,22 +48,22 @@ macro_rules! conformance {
 }
 
 conformance! {
-    backoff: handler python python_async node sink sql webhook pulled_events pulled_jobs;
-    timeout: handler python python_async node sink sql webhook pulled_events pulled_jobs;
-    snooze: handler python python_async node sink webhook pulled_events pulled_jobs,
+    backoff: handler piped sink sql webhook pulled_events pulled_jobs;
+    timeout: handler piped sink sql webhook pulled_events pulled_jobs;
+    snooze: handler piped sink webhook pulled_events pulled_jobs,
         but not [sql] because "a function can only return or raise";
-    cancel: handler python python_async node sink sql webhook pulled_events pulled_jobs;
-    order: handler python python_async node sink sql pulled_events pulled_jobs,
+    cancel: handler piped sink sql webhook pulled_events pulled_jobs;
+    order: handler piped sink sql pulled_events pulled_jobs,
         but not [webhook] because "an endpoint's deliveries are retried independently";
-    lane_limit: handler python python_async node sink sql webhook pulled_events pulled_jobs;
-    queue_limit: handler python python_async node sink sql webhook pulled_events pulled_jobs;
-    priority: handler python python_async node sink sql webhook pulled_events pulled_jobs;
-    pause: handler python python_async node sink sql webhook pulled_events pulled_jobs;
-    lost_lease: handler python python_async node sink sql webhook pulled_events pulled_jobs;
-    shutdown_drains: handler python python_async node sink sql webhook pulled_events pulled_jobs;
-    shutdown_stops: handler python python_async node sink sql webhook,
+    lane_limit: handler piped sink sql webhook pulled_events pulled_jobs;
+    queue_limit: handler piped sink sql webhook pulled_events pulled_jobs;
+    priority: handler piped sink sql webhook pulled_events pulled_jobs;
+    pause: handler piped sink sql webhook pulled_events pulled_jobs;
+    lost_lease: handler piped sink sql webhook pulled_events pulled_jobs;
+    shutdown_drains: handler piped sink sql webhook pulled_events pulled_jobs;
+    shutdown_stops: handler piped sink sql webhook,
         but not [pulled_events pulled_jobs] because "an engine does not hold what a client holds";
-    output: handler python python_async node sink sql webhook pulled_events pulled_jobs;
+    output: handler piped sink sql webhook pulled_events pulled_jobs;
 }
 
 const IS_BATCHED: bool = false;
@@ -93,21 +84,21 @@ mod batched {
     }
 
     of_subscriptions! {
-        backoff: handler python python_async node sink sql pulled_events;
-        timeout: handler python python_async node sink sql pulled_events;
-        snooze: handler python python_async node sink pulled_events,
+        backoff: handler piped sink sql pulled_events;
+        timeout: handler piped sink sql pulled_events;
+        snooze: handler piped sink pulled_events,
             but not [sql] because "a function can only return or raise";
-        cancel: handler python python_async node sql pulled_events,
+        cancel: handler piped sql pulled_events,
             but not [sink] because "its call goes on for the other events";
-        order: handler python python_async node sink sql pulled_events;
-        queue_limit: handler python python_async node sink sql pulled_events;
-        priority: handler python python_async node sink sql pulled_events;
-        pause: handler python python_async node sink sql pulled_events;
-        lost_lease: handler python python_async node sink sql pulled_events;
-        shutdown_drains: handler python python_async node sink sql pulled_events;
-        shutdown_stops: handler python python_async node sink sql,
+        order: handler piped sink sql pulled_events;
+        queue_limit: handler piped sink sql pulled_events;
+        priority: handler piped sink sql pulled_events;
+        pause: handler piped sink sql pulled_events;
+        lost_lease: handler piped sink sql pulled_events;
+        shutdown_drains: handler piped sink sql pulled_events;
+        shutdown_stops: handler piped sink sql,
             but not [pulled_events] because "an engine does not hold what a client holds";
-        output: handler python python_async node sink sql pulled_events;
+        output: handler piped sink sql pulled_events;
     }
 }
 

@@ -23,7 +23,7 @@ pub(crate) const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ex
 /// The interpreter for which `cargo xtask setup` installs the examples' dependencies.
 pub(crate) const PYTHON: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/ci-tools/bin/python3");
-pub(crate) const CLIENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../clients");
+const CLIENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../clients");
 
 /// A payment service: a key that it knows is an answer and no second payment.
 struct Payments {
@@ -103,12 +103,6 @@ fn python_command() -> (PathBuf, Vec<String>) {
     (PYTHON.into(), vec![format!("{EXAMPLES}/python/consumer.py")])
 }
 
-/// Puts the compiled Node package into a directory.
-pub(crate) fn install_node_client(package: &Path) {
-    let clients = Path::new(CLIENTS);
-    postrider_testkit::install_node_package(&clients.join(".."), &clients.join("node"), package);
-}
-
 /// The command of the consumer in Node, with its libraries beside the build.
 fn node_command() -> (PathBuf, Vec<String>) {
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("consumers");
@@ -117,7 +111,12 @@ fn node_command() -> (PathBuf, Vec<String>) {
     let source = format!("{CLIENTS}/node");
     let client = at("node/node_modules/postrider-client");
     let _ = std::fs::remove_dir_all(at("node"));
-    install_node_client(Path::new(&client));
+
+    let mut build = std::process::Command::new("npm");
+    build.args(["run", "--silent", "--prefix", &source, "build", "--", "--declaration", "false"]);
+    assert!(build.args(["--outDir", &format!("{client}/dist")]).status().unwrap().success());
+    std::fs::copy(format!("{source}/package.json"), format!("{client}/package.json")).unwrap();
+
     symlink(format!("{source}/node_modules/pg"), at("node/node_modules/pg")).unwrap();
     std::fs::copy(format!("{EXAMPLES}/node/consumer.mjs"), at("node/consumer.mjs")).unwrap();
     ("node".into(), vec![at("node/consumer.mjs")])

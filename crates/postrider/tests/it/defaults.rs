@@ -136,7 +136,7 @@ async fn database_defaults_do_not_matter_on_a_direct_connection() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs PgBouncer"]
+#[ignore = "long tier: takes long"]
 async fn no_default_of_the_database_matters_through_a_pooler() {
     for defaults in DEFAULTS {
         let mut fixture = Fixture::new().await;

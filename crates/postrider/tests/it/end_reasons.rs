@@ -71,6 +71,7 @@ async fn check_end(admin: &Admin, reason: EndReason, case: &str) {
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn alerts_lists_and_retries_follow_the_reason_whatever_the_error_says() {
     let fixture = Fixture::new().await;
     fixture.kinds(&["k"]).await;

@@ -1,4 +1,4 @@
-//! Migrating beside sessions before version 0.3.0. `released/` does so with the real programs.
+//! Migrating beside sessions before version 0.3.0.
 
 use std::time::Duration;
 

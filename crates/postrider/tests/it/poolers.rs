@@ -85,7 +85,7 @@ async fn everything_works_through_a_pooler_that_keeps_no_prepared_statements() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs PgBouncer"]
+#[ignore = "long tier: takes long"]
 async fn everything_works_through_a_pooler_that_keeps_prepared_statements_if_it_can() {
     everything_through_the_pooler(100).await;
 }

@@ -169,7 +169,7 @@ async fn events_are_what_logical_decoding_says_was_changed() {
     fixture.sql("set search_path = public").await;
     fixture.sql("select pg_create_logical_replication_slot('witness', 'test_decoding')").await;
     let mut all = 0;
-    for seed in 0..postrider_testkit::by_tier(6, 48) {
+    for seed in postrider_testkit::seeds_by_tier(6) {
         let chance = &mut Chance(seed);
         let shape = Shape::new(seed, chance);
         fixture.sql(&shape.made()).await;

@@ -104,7 +104,7 @@ async fn watched_tables_record_under_any_path_and_after_a_restore_on_another_ser
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "full tier: needs pg_dump"]
+#[ignore = "long tier: takes long"]
 async fn a_restore_keeps_a_renamed_column_watched_but_not_one_that_has_taken_its_place() {
     let write = r#"select "Out-Box x".rewatch('app."Order"');
         insert into app."Order" values (2, 's', 'n')"#;

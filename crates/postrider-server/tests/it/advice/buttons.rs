@@ -12,7 +12,7 @@ use super::outside::Fate;
 use super::panel::Panel;
 use super::site::{Site, kind, subscription};
 use super::webhooks::create_endpoint;
-use super::{all_troubles, recover, seeds};
+use super::{all_troubles, recover};
 use crate::program::PATIENCE;
 
 /// The sources of the panel's routes, each with the prefix of its paths.
@@ -174,13 +174,12 @@ fn unpressed(posted: &[String]) -> Vec<String> {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes seconds"]
+#[ignore = "long tier: takes long"]
 async fn each_button_of_the_panel_has_its_effect_in_any_order_and_does_no_harm() {
     let stories: BTreeMap<String, Vec<Visit>> =
         toml::from_str(include_str!("buttons.toml")).unwrap();
 
-    for seed in seeds().step_by(4) {
-        println!("seed {seed}");
+    for seed in postrider_testkit::seeds_by_tier(1) {
         let mut random = fastrand::Rng::with_seed(seed);
         let mut stories = Vec::from_iter(stories.values());
         random.shuffle(&mut stories);

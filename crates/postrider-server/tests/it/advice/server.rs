@@ -85,7 +85,7 @@ async fn what_holds_vacuum_back_is_ended_by_the_statement_in_its_advice() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: takes seconds"]
+#[ignore = "long tier: takes long"]
 async fn the_settings_of_a_server_are_mended_by_their_advice() {
     let mut server = TestServer::own().await;
     let mut program = migrated_on(&server.url()).await;

@@ -70,6 +70,7 @@ async fn assert_joined_as_main(fleet: &Fleet, joined: &Program) {
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn a_database_that_joins_ends_with_every_row_that_a_plan_of_the_whole_format_made() {
     let fleet = Fleet::new().await;
     let whole = [COPIED, APPLIED].concat();

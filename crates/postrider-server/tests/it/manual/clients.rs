@@ -13,11 +13,8 @@ const PYTHON_WORKER: &str =
 
 pub(super) fn developer_shell(program: &Program) -> Shell {
     let shell = Shell::on(&program.db.url()).inheriting().with("ROOT", ROOT);
-    if postrider_testkit::by_tier(false, true) {
-        shell.with("POSTRIDER_TEST_LONG", "yes")
-    } else {
-        shell
-    }
+    let tier = std::env::vars().filter(|(name, _)| name == "POSTRIDER_TEST_LONG");
+    tier.fold(shell, |shell, (name, value)| shell.with(&name, &value))
 }
 
 pub(super) async fn passes(suite: &str) {
@@ -119,7 +116,7 @@ async fn python_passes(selected: &str) {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_python_package_passes_its_tests() {
     let others =
         format!("test_app.py test_fleet.py test_frameworks.py test_testing.py {PYTHON_WORKER}");
@@ -127,13 +124,13 @@ async fn the_python_package_passes_its_tests() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn python_workers_pass_their_tests_of_interruptions_and_processes() {
     python_passes(PYTHON_WORKER).await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn python_fleets_pass_their_tests() {
     python_passes("test_fleet.py").await;
 }
@@ -151,13 +148,13 @@ async fn the_pytest_plugin_passes_its_tests() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn django_and_the_python_recipes_pass_their_tests() {
     python_passes("test_frameworks.py").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_node_package_passes_its_tests() {
     passes(r#"npm test --prefix "$ROOT/clients/node""#).await;
 }

@@ -6,6 +6,7 @@ use super::{Shell, blocks, page};
 use crate::program::{PATIENCE, Program, Running};
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn a_database_that_is_added_to_the_list_takes_events_for_the_declared_subscribers() {
     let [prepare, serve, add, record] = blocks(&page("docs/operating/fleet.md"), "sh");
     let main = Program::empty().await;

@@ -40,19 +40,19 @@ async fn the_python_examples_print_what_the_pages_show() {
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_typescript_examples_print_what_the_pages_show() {
     follow("typescript").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_java_examples_print_what_the_pages_show() {
     follow("java").await;
 }
 
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_rust_examples_print_what_the_pages_show() {
     follow("rust").await;
 }

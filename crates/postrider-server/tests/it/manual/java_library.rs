@@ -13,16 +13,13 @@ const MAVEN: &str = "mvn --batch-mode --no-transfer-progress";
 
 /// The goal compiles nothing, so other tests can read the classes meanwhile.
 #[tokio::test]
-#[ignore = "full tier: needs other languages"]
+#[ignore = "long tier: takes long"]
 async fn the_java_package_passes_its_tests() {
     let test = format!(r#"cd "$ROOT/clients/java" && ./install.sh && {MAVEN} surefire:test"#);
-    let patience = postrider_testkit::by_tier("", "-Djunit.jupiter.execution.timeout.default=20m");
-    passes(&format!("{test} --fail-at-end {patience}")).await;
+    passes(&format!("{test} --fail-at-end -Djunit.jupiter.execution.timeout.default=20m")).await;
 
-    if postrider_testkit::by_tier(false, true) {
-        passes(&format!(r#"cd "$ROOT/clients/java/kotlin-test" && {MAVEN} -DfailIfNoTests test"#))
-            .await;
-    }
+    passes(&format!(r#"cd "$ROOT/clients/java/kotlin-test" && {MAVEN} -DfailIfNoTests test"#))
+        .await;
 }
 
 #[tokio::test]

@@ -108,6 +108,7 @@ async fn a_source_moves_with_its_secret_and_its_old_address_says_where_to() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: takes long"]
 async fn a_held_move_is_reported_until_it_is_finished_or_cancelled_as_advised() {
     let pair = Pair::new().await;
     sql(&pair.main, "select postrider.enqueue('later', tenant => 'acme')").await;

@@ -13,7 +13,7 @@ use nix::sys::signal::Signal;
 use postrider::admin::Admin;
 use postrider::webhook::{Client, EndpointSettings, Guard, MasterKeys, Signing, Webhooks};
 use postrider::{Database, Handle, Schema};
-use postrider_testkit::{by_tier, wait_until};
+use postrider_testkit::{seeds_by_tier, wait_until};
 
 use self::history::{Change, History, SUBJECTS};
 use self::witness::{WAITS_MAX, Witness};
@@ -356,10 +356,8 @@ impl Twins {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long tier: takes long"]
 async fn a_tenant_that_moves_ends_as_its_twin_that_stays() {
-    let chosen = std::env::var("POSTRIDER_TEST_SEED").ok().map(|seed| seed.parse().unwrap());
     let mut kills = 0;
-    for seed in chosen.map_or(1..=by_tier(1, 8), |seed| seed..=seed) {
-        println!("seed {seed}");
+    for seed in seeds_by_tier(2) {
         let mut twins = Twins::new(seed).await;
         twins.write(20).await;
         twins.change(Change::CreateEndpoint(0)).await;
@@ -378,5 +376,7 @@ async fn a_tenant_that_moves_ends_as_its_twin_that_stays() {
         twins.compare(seed).await;
         kills += twins.kills;
     }
-    assert!(kills > 0 || chosen.is_some(), "no command was killed");
+
+    let is_one_seed = std::env::var_os("POSTRIDER_TEST_SEED").is_some();
+    assert!(kills > 0 || is_one_seed, "no command was killed");
 }

@@ -92,6 +92,7 @@ async fn parents_and_conditions_go_on_after_a_move_and_a_job_keeps_its_one_disca
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: takes long"]
 async fn a_job_that_returns_to_an_event_without_a_tenant_does_not_get_it_again() {
     let pair = begun("listener").await;
     run(&pair.main, "select record('a.b', 's', '1'), record('a.b', 's', '0')", false).await;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use postrider::admin::{Admin, KeyRef, PullRequest, Pulled, ReceiptStatus, Refusal, Release};
 use postrider::{OnFailure, Settings, SinkKind};
-use postrider_testkit::by_tier;
+use postrider_testkit::{by_tier, seeds_by_tier};
 
 use super::{batched, declared};
 use crate::fixture::Fixture;
@@ -181,7 +181,7 @@ async fn check_history(seed: u64, is_pipelined: bool) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_pull_always_gets_the_first_events_of_keys_that_are_free() {
-    for seed in 0..by_tier(1, 10) {
+    for seed in seeds_by_tier(1) {
         check_history(seed, true).await;
         check_history(seed, false).await;
     }

@@ -82,6 +82,7 @@ async fn a_parked_key_holds_no_other_whose_hash_has_the_same_low_bits() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: takes long"]
 async fn a_held_key_stays_listed_and_can_be_skipped_after_any_switch() {
     for (on_failure, held) in [(OnFailure::Block, Held::Blocked), (OnFailure::Park, Held::Parked)] {
         for (before, after) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {

@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio_postgres::Client;
 
-use super::languages;
+use super::piped;
 use crate::fixture::{Fixture, PATIENCE};
 use crate::webhooks::receiver::{Receiver, status, with_headers};
 use crate::webhooks::webhooks;
@@ -35,10 +35,8 @@ const LOOK_EVERY: Duration = Duration::from_millis(50);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Consumer {
     Handler,
-    /// A Python function, which runs in a thread.
-    Python,
-    PythonAsync,
-    Node,
+    /// A handler in another language.
+    Piped,
     Sink,
     Sql,
     Webhook,
@@ -135,10 +133,8 @@ impl Consumer {
                 let script = script.clone();
                 async move { script.outcome(delivery.event.payload.as_json()).await }
             }),
-            Self::Python | Self::PythonAsync | Self::Node => {
-                languages::connect(self, (&policy, batch), drain_limit, script)
-                    .await
-                    .configure(engine)
+            Self::Piped => {
+                piped::connect((&policy, batch), drain_limit, script).await.configure(engine)
             }
             Self::Sink | Self::Sql => {
                 let sink = sink(fixture, self, script).await;

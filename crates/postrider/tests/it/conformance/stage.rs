@@ -45,6 +45,8 @@ impl Stage {
         let external =
             "insert into postrider.event_type (type, exposure) values ('a.b', 'external')";
         fixture.sql(external).await;
+        // The server would compile the queries of these views, at half a second each.
+        fixture.sql("set jit = off").await;
         fixture.sql(crate::batches::EACH_JOB).await;
         let added = format!(
             "create view added as select * from each_job

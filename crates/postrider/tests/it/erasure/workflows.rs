@@ -147,6 +147,7 @@ async fn passes_on(job: Job<(Value, u8)>) -> Result<Outcome, HandlerError> {
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn an_erased_job_takes_all_its_descendants_along_and_no_strangers() {
     let holding = |word: &str| {
         format!(

@@ -16,6 +16,7 @@ async fn asleep(database: &Fixture) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier: takes long"]
 async fn a_sleeping_database_wakes_for_each_kind_of_work() {
     let stage = Stage::new(1).await;
     let database = &stage.listed[0];

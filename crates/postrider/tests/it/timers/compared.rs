@@ -73,6 +73,7 @@ async fn partitions_that_come_and_go_with_their_rows_are_reported() {
 }
 
 #[tokio::test]
+#[ignore = "long tier: takes long"]
 async fn a_large_table_is_sampled_and_the_doctor_says_so() {
     let fixture = timed().await;
     fixture.sql(&unseen("insert into t select generate_series(1, 60000); analyze t")).await;

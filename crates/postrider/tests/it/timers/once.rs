@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use postrider::admin::Timer;
-use postrider_testkit::by_tier;
+use postrider_testkit::seeds_by_tier;
 
 use super::{SET, TABLE, WAITING, assert_tracks, timed, with_kind};
 use crate::fixture::Fixture;
@@ -231,11 +231,11 @@ async fn a_longer_delay_makes_a_timer_remember_longer() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn in_any_life_of_a_table_each_time_gets_one_run_or_is_reported() {
-    for seed in 0..by_tier(2, 40) {
+    for seed in seeds_by_tier(2) {
         let set = SET.replace("1 day", "5 hours");
         let fixture = with_kind(&format!("{TABLE}; {set}; {}", include_str!("life.sql"))).await;
 
-        fixture.sql(&format!("call public.live({seed} / 100.0, 150)")).await;
+        fixture.sql(&format!("call public.live({seed} / 1000.0, 150)")).await;
 
         let runs = fixture.count("select count(*) from ran").await;
         assert!(runs > 5, "the life with seed {seed} had only {runs} runs");
