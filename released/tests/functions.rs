@@ -56,3 +56,20 @@ async fn grants_and_objects_that_depend_on_enqueue_outlast_its_new_parameter() {
         'pg_monitor', 'postrider.enqueue'::regproc, 'execute')::text";
     assert_eq!(restored.texts(may_call).await, ["true"]);
 }
+
+/// An earlier release installs its functions again on a schema that was loaded without its rows.
+#[tokio::test]
+#[ignore = "full tier: needs psql"]
+async fn an_earlier_enqueue_that_is_back_beside_its_renamed_self_is_dropped() {
+    let restored = Restored::migrated(release(56)).await;
+    let reinstall = "truncate postrider.migration, postrider.function_set;
+        do $$ begin
+          execute replace(pg_get_functiondef('postrider.enqueue_without_headers'::regproc),
+            'enqueue_without_headers', 'enqueue');
+        end $$";
+    restored.client.batch_execute(reinstall).await.unwrap();
+
+    restored.program().ok(&["migrate"]).await;
+    let enqueue = "select result from postrider.enqueue('report.build')";
+    assert_eq!(restored.texts(enqueue).await, ["inserted"]);
+}

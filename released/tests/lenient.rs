@@ -136,3 +136,14 @@ async fn a_masked_secret_and_a_large_number_arrive_as_they_were_stored() {
         [json!({ "atoms": 1_152_921_504_606_847_000_u64 })]
     );
 }
+
+#[tokio::test]
+#[ignore = "full tier: needs psql"]
+async fn a_periodic_job_that_its_app_has_dropped_still_ticks() {
+    let restored = restored().await;
+    // The next leap day is at most four years away.
+    let four_years = Duration::from_hours(1462 * 24);
+    Testing::new(&restored.database(), &Schema::default()).advance_time(four_years).await.unwrap();
+
+    assert_eq!(arguments_of(&restored, "cache.warm").await.len(), 1);
+}

@@ -15,5 +15,6 @@ mod programs;
 mod receiver;
 mod release;
 mod resumed;
+mod sinks;
 mod streams;
 mod workflows;

@@ -76,7 +76,7 @@ pub(crate) const RELEASES: [Release; 6] = [
     },
 ];
 
-/// When the dumps of rare states were taken.
+/// When the dumps of rare states were taken, all within minutes. A later one needs its own time.
 const RARE_DUMPED_AT: OffsetDateTime = datetime!(2027-01-10 12:07:09 UTC);
 
 /// Lists what no migration may lose or change: each event with its content, and each job.
