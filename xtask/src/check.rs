@@ -82,7 +82,8 @@ async fn build_everything(summary: &Summary) -> anyhow::Result<build::Built> {
 
 /// Runs the checks of the long tier. Returns their failures.
 async fn check_the_rest(summary: &Summary) -> anyhow::Result<Vec<anyhow::Error>> {
-    summary.time("installing tools", setup::everything()).await?;
+    summary.time("installing tools", setup::run(Purpose::Ci, false)).await?;
+    summary.time("installing the site's tools", setup::run(Purpose::Site, false)).await?;
     let built = build_everything(summary).await?;
 
     // Most of these use one core.

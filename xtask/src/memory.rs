@@ -7,7 +7,7 @@
 use std::os::unix::process::CommandExt as _;
 
 /// A directory in memory, on Linux.
-const MEMORY: &str = "/dev/shm";
+pub(crate) const MEMORY: &str = "/dev/shm";
 
 /// The variable that names the temporary directory.
 const VARIABLE: &str = "TMPDIR";
@@ -22,22 +22,26 @@ pub(crate) const ALLOCATOR: &str = "GLIBC_TUNABLES";
 const LARGE_PIECES: &str = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216:\
     glibc.malloc.trim_threshold=268435456:glibc.malloc.mmap_threshold=33554432";
 
-/// Re-executes this program with `TMPDIR` in memory and with [`ALLOCATOR`], if there is enough
-/// space and `TMPDIR` is unset. Otherwise returns.
+/// Re-executes this program with [`ALLOCATOR`] unless that is set, and with an unset `TMPDIR` in
+/// memory if there is enough space.
 pub(crate) fn use_for_tests() {
-    if std::env::var_os(VARIABLE).is_none()
-        && has_space()
-        && let Ok(program) = std::env::current_exe()
-    {
-        let mut command = std::process::Command::new(program);
-        command.env(VARIABLE, MEMORY).env(ALLOCATOR, LARGE_PIECES);
-        // `exec` returns only on failure, in which case we continue on disk.
-        let _ = command.args(std::env::args_os().skip(1)).exec();
+    if std::env::var_os(ALLOCATOR).is_some() {
+        return;
     }
+    let Ok(program) = std::env::current_exe() else { return };
+
+    let mut command = std::process::Command::new(program);
+    command.args(std::env::args_os().skip(1)).env(ALLOCATOR, LARGE_PIECES);
+    if std::env::var_os(VARIABLE).is_none() && has_space() {
+        command.env(VARIABLE, MEMORY);
+    }
+
+    // `exec` returns only on failure, in which case we continue without either.
+    let _ = command.exec();
 }
 
 /// Returns whether both the file system and the machine's memory have enough space.
-fn has_space() -> bool {
+pub(crate) fn has_space() -> bool {
     let output = std::process::Command::new("df").args(["-Pk", MEMORY]).output();
     let df = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned());
     let meminfo = std::fs::read_to_string("/proc/meminfo").unwrap_or_default();

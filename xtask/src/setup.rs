@@ -19,7 +19,7 @@ pub(crate) use paths::PYTHON;
 use postrider_embedded::{FindError, find_binaries};
 pub(crate) use projects::{NODE_CLIENT, NODE_GUIDES};
 use requirements::{REQUIREMENTS, Requirement, Scope, Source};
-pub(crate) use targets::{OTHER_TARGETS, cross_toolchain, is_second_toolchain};
+pub(crate) use targets::OTHER_TARGETS;
 
 /// The requirements of other scopes that `cargo xtask package` shares.
 const FOR_PACKAGING: [&str; 5] =

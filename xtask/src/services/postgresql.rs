@@ -1,6 +1,7 @@
 //! Starts the PostgreSQL servers of the tests, and drops the databases that tests leave on them.
 
 use super::{Process, Service, State, is_set};
+use crate::memory;
 use anyhow::Context as _;
 use postrider_embedded::{PrivateServer, ServerOptions, StartError};
 use tokio_postgres::{Client, NoTls};
@@ -19,7 +20,12 @@ pub(super) async fn start(count: usize) -> anyhow::Result<Service> {
         return Ok(service(State::Configured { location }));
     }
 
-    let starts = (0..count).map(|_| PrivateServer::start(ServerOptions::fast_and_unsafe()));
+    let mut options = ServerOptions::fast_and_unsafe();
+    if memory::has_space() {
+        options = options.temporary_in(memory::MEMORY);
+    }
+
+    let starts = (0..count).map(|_| PrivateServer::start(options.clone()));
     let servers = match futures_util::future::try_join_all(starts).await {
         Ok(servers) => servers,
         Err(StartError::Find(error)) => {

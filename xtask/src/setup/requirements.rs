@@ -3,12 +3,11 @@
 //! Every program that a test starts must be listed, unless the project builds it or every Unix has
 //! it.
 
-use super::brokers;
 use super::detect::{debian_has, program, runs};
 use super::jars::{DEBEZIUM, KAFKA, KAFKA_OLDEST, has_jars};
 use super::paths::{PYTHON, TOOLS};
 use super::projects::{self, NODE_CLIENT, NODE_GUIDES, PYTHON_CLIENT, PYTHON_GUIDES};
-use super::targets::cross_toolchain;
+use super::{brokers, targets};
 use postrider_embedded::find_binaries;
 use std::path::Path;
 
@@ -411,7 +410,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         name: "Rust for Windows and macOS",
         purpose: "lints the code for those systems",
         scope: OnDemand,
-        is_installed: || cross_toolchain().is_some(),
+        is_installed: targets::has_all,
         source: OtherTargets,
     },
     Requirement {
