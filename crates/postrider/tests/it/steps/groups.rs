@@ -101,7 +101,8 @@ async fn an_empty_group_that_may_have_been_meant_for_another_tenant_finishes_onc
     fixture.engine().run_due().await.unwrap();
     assert_eq!(fixture.count("select count(*) from event").await, 0);
 
-    fixture.sql(&format!("select close_group('g', 'a', 'acme'); {FINISH}")).await;
+    fixture.sql("select close_group('g', 'a', 'acme')").await;
+    fixture.engine().run_due().await.unwrap();
     assert_eq!(fixture.texts("select tenant || ':' || subject from event").await, [":g"]);
 }
 
