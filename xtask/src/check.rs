@@ -31,7 +31,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
         _ => bail!("`cargo xtask check` takes only --long, but got {arguments:?}"),
     };
 
-    let summary = Summary::default();
+    let summary = Summary::begin();
     setup::run(Purpose::Quick, false).await?;
     let failures = if is_long {
         Box::pin(check_the_rest(&summary)).await

@@ -84,7 +84,7 @@ async fn main() -> ExitCode {
         return test::timed::run(rest).await.unwrap_or_else(|error| fail(&error));
     }
     if ["test", "mutants"].contains(&task) {
-        memory::use_for_tests();
+        memory::use_for_temp_files();
     }
     // All tasks run in the root of the repository.
     let xtask =

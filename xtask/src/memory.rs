@@ -1,8 +1,7 @@
-//! Lets the tests use more memory, to save time.
+//! Keeps the tests' temporary files in memory if there is enough space, and otherwise on disk.
 //!
-//! Their temporary files stay in memory if there is enough space. Test databases are created,
-//! filled and dropped. On disk that takes several times as long, and on some disks the deletion
-//! alone takes minutes.
+//! Test databases are created, filled and dropped. On disk that takes twice as long, and on some
+//! disks the deletion alone takes minutes.
 
 use std::os::unix::process::CommandExt as _;
 
@@ -15,29 +14,17 @@ const VARIABLE: &str = "TMPDIR";
 /// The minimum free space, in kilobytes. Tests use up to two gigabytes at a time.
 const FREE_MIN: u64 = 6 << 20;
 
-/// Makes the GNU C library take memory in large pieces. The tests start tens of thousands of
-/// PostgreSQL's backends, which then have half as many page faults. [`crate::process::command`]
-/// hides the variable from other programs.
-pub(crate) const ALLOCATOR: &str = "GLIBC_TUNABLES";
-const LARGE_PIECES: &str = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216:\
-    glibc.malloc.trim_threshold=268435456:glibc.malloc.mmap_threshold=33554432";
-
-/// Re-executes this program with [`ALLOCATOR`] unless that is set, and with an unset `TMPDIR` in
-/// memory if there is enough space.
-pub(crate) fn use_for_tests() {
-    if std::env::var_os(ALLOCATOR).is_some() {
-        return;
+/// Re-executes this program with `TMPDIR` in memory, if there is enough space and the variable is
+/// unset. Otherwise returns.
+pub(crate) fn use_for_temp_files() {
+    if std::env::var_os(VARIABLE).is_none()
+        && has_space()
+        && let Ok(program) = std::env::current_exe()
+    {
+        let mut command = std::process::Command::new(program);
+        // `exec` returns only on failure, in which case we continue on disk.
+        let _ = command.args(std::env::args_os().skip(1)).env(VARIABLE, MEMORY).exec();
     }
-    let Ok(program) = std::env::current_exe() else { return };
-
-    let mut command = std::process::Command::new(program);
-    command.args(std::env::args_os().skip(1)).env(ALLOCATOR, LARGE_PIECES);
-    if std::env::var_os(VARIABLE).is_none() && has_space() {
-        command.env(VARIABLE, MEMORY);
-    }
-
-    // `exec` returns only on failure, in which case we continue without either.
-    let _ = command.exec();
 }
 
 /// Returns whether both the file system and the machine's memory have enough space.

@@ -68,7 +68,7 @@ pub(crate) fn search_path() -> Vec<PathBuf> {
 /// Creates a command whose `PATH` includes the installed tools.
 pub(crate) fn command(program: impl AsRef<OsStr>, arguments: &[&str]) -> Command {
     let mut command = Command::new(program);
-    command.args(arguments).env_remove(crate::memory::ALLOCATOR);
+    command.args(arguments);
     // Joining fails if a directory name contains a colon; `PATH` is then inherited.
     if let Ok(path) = std::env::join_paths(search_path()) {
         command.env("PATH", path);

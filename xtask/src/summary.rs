@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 const FILE: &str = "target/summary.txt";
 
 /// The times and notes of one task. Steps that run concurrently share it.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Summary(Mutex<State>);
 
 #[derive(Debug, Default)]
@@ -44,6 +44,11 @@ pub(crate) fn table(heading: &str, mut rows: Vec<Row>) -> String {
 }
 
 impl Summary {
+    /// Begins without the time that Cargo took to build this program, which took over its process.
+    pub(crate) fn begin() -> Self {
+        Self(Mutex::new(State { charged: processor_time::so_far(), ..State::default() }))
+    }
+
     /// Waits for `step`, and notes its times.
     ///
     /// A command's time counts as this process's once it has been waited for. That happens while

@@ -53,7 +53,7 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
     let metadata = workspace::metadata().await?;
     let selection = Selection::of(arguments, workspace::test_targets(&metadata));
     let is_basic = flags.tier == Tier::Basic;
-    let summary = Summary::default();
+    let summary = Summary::begin();
 
     if is_basic {
         summary.time("building", basic::prepare(&selection)).await?;
